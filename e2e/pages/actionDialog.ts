@@ -20,7 +20,7 @@ export class ActionDialog {
     this.commands = this.root.getByRole('group', { name: 'Docker command' }).getByRole('code')
     this.cancel = this.root.getByRole('button', { name: 'Cancel' })
     this.refusal = this.root.getByRole('alert')
-    this.lookAgain = this.root.getByRole('button', { name: 'Look again' })
+    this.lookAgain = this.root.getByRole('button', { name: 'Check again' })
     this.typedName = this.root.getByRole('textbox', { name: /^Type .* to confirm$/ })
   }
 

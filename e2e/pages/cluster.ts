@@ -59,7 +59,10 @@ export class Screen {
 
   /** Clicks a link in the sidebar. */
   async go(place: Place): Promise<void> {
-    await this.page.getByRole('navigation', { name: 'Places' }).getByRole('link', { name: place }).click()
+    await this.page
+      .getByRole('navigation', { name: 'Cluster pages' })
+      .getByRole('link', { name: place })
+      .click()
   }
 
   /** Navigates to a route within the cluster without reloading, and waits until the new page is rendered. */

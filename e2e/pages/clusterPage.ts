@@ -14,7 +14,7 @@ export class ClusterPage {
 
   joinLine(role: 'worker' | 'manager'): JoinLine {
     const name = role === 'worker' ? 'Worker' : 'Manager'
-    return new JoinLine(this.#screen.main.getByRole('group', { name: `${name} join line` }), role)
+    return new JoinLine(this.#screen.main.getByRole('group', { name: `${name} join command` }), role)
   }
 
   get autolock(): Locator {
@@ -56,7 +56,7 @@ export class JoinLine {
     this.text = root.locator('pre')
     this.show = button(`Show the ${role} token`)
     this.hide = button(`Hide the ${role} token`)
-    this.copy = button(`Copy line for ${role}s`)
+    this.copy = button(`Copy for ${role}s`)
     this.rotate = button(`Rotate the ${role} token…`)
   }
 }

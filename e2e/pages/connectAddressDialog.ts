@@ -90,7 +90,7 @@ export class AddressDialog {
 
   async #reach(way: string): Promise<void> {
     await this.root
-      .getByRole('radiogroup', { name: 'How the engine is reached' })
+      .getByRole('radiogroup', { name: 'Connection type' })
       .getByText(way, { exact: true })
       .click()
   }
@@ -109,9 +109,7 @@ export class AddressDialog {
       await group.getByLabel('Private key file', { exact: true }).fill(machine.keyPath)
     }
     if (machine.secret !== undefined) {
-      await field(login === 'password' ? 'Password' : 'Passphrase, where the key has one').fill(
-        machine.secret,
-      )
+      await field(login === 'password' ? 'Password' : 'Passphrase (if the key has one)').fill(machine.secret)
     }
   }
 }

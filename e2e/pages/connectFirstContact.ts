@@ -5,7 +5,7 @@ export class FirstContact {
   readonly root: Locator
 
   constructor(page: Page) {
-    this.root = page.getByRole('dialog', { name: /^First contact with/ })
+    this.root = page.getByRole('dialog', { name: /^Verify the host key of/ })
   }
 
   /** The server's fingerprint, such as `SHA256:…`. */
@@ -15,7 +15,7 @@ export class FirstContact {
   }
 
   async paste(text: string): Promise<void> {
-    await this.root.getByLabel('Paste what it printed').fill(text)
+    await this.root.getByLabel('Paste the output').fill(text)
   }
 
   get verdict(): Locator {

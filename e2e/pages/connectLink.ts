@@ -28,7 +28,7 @@ export class Link {
     return this.page
       .getByRole('main')
       .getByRole('status')
-      .filter({ hasText: /as of|What you see is old/ })
+      .filter({ hasText: /Showing data from|The data may be outdated/ })
   }
 
   /** Waits until the cluster is connected and its state has loaded. */
@@ -44,7 +44,7 @@ export class Link {
   async enterSecret(which: 'passphrase' | 'password', secret: string): Promise<void> {
     await this.notice.getByRole('button', { name: `Enter the ${which}…` }).click()
     const dialog = this.page.getByRole('dialog', { name: new RegExp(`^${which} for`, 'i') })
-    await dialog.getByLabel(`The ${which} of`).fill(secret)
+    await dialog.getByLabel(`Enter the ${which} for`).fill(secret)
     await dialog.getByRole('button', { name: 'Connect' }).click()
     await expect(dialog).toBeHidden()
   }

@@ -12,7 +12,7 @@ export class CreateService {
   constructor(page: Page) {
     this.#page = page
     this.form = page.getByRole('form', { name: 'New service' })
-    const basics = this.section('What runs')
+    const basics = this.section('Basics')
     this.name = basics.getByRole('textbox', { name: 'Name' })
     this.image = basics.getByRole('textbox', { name: 'Image' })
     this.replicas = basics.getByRole('textbox', { name: 'Replicas' })

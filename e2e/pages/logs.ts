@@ -58,7 +58,7 @@ export class Logs {
     await this.pane.getByRole('button', { name: now }).click()
     await this.since.fill(asked.since ?? '')
     await this.tail.fill(asked.tail ?? '')
-    await this.#page.getByRole('dialog').getByRole('button', { name: 'Read' }).click()
+    await this.#page.getByRole('dialog').getByRole('button', { name: 'Load' }).click()
   }
 
   /** Downloads and parses the current lines. */

@@ -15,7 +15,7 @@ export class NodeScreen {
     this.#screen = screen
     this.#hostname = hostname
     this.title = screen.title
-    this.link = screen.region('Link to this node')
+    this.link = screen.region('Connection to this node')
     this.state = this.link.getByRole('status')
   }
 

@@ -23,7 +23,7 @@ export class Operations {
   }
 
   async fold(): Promise<void> {
-    await this.#tray.getByRole('button', { name: 'Fold the operations' }).click()
+    await this.#tray.getByRole('button', { name: 'Collapse operations' }).click()
   }
 
   /** An operation in the expanded list. */

@@ -29,7 +29,7 @@ export class Projects {
   }
 
   async look(): Promise<void> {
-    await this.dialog.getByRole('button', { name: 'Look what happens' }).click()
+    await this.dialog.getByRole('button', { name: 'Preview' }).click()
   }
 
   async confirm(verb: string): Promise<void> {

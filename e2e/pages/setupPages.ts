@@ -19,7 +19,7 @@ export class SetupPages {
   /** Enters one server per line and starts the checks. */
   async check(...lines: readonly string[]): Promise<void> {
     await this.page.getByRole('textbox', { name: /addresses$/i }).fill(lines.join('\n'))
-    await this.page.getByRole('button', { name: /^Check \d+ machines?$/ }).click()
+    await this.page.getByRole('button', { name: /^Check \d+ servers?$/ }).click()
   }
 
   get headline(): Locator {
@@ -33,22 +33,22 @@ export class SetupPages {
 
   /** Confirms the host keys of this many unknown servers. */
   async compareKeys(machines: number): Promise<void> {
-    const first = machines === 1 ? /^First connection to / : `First connection to ${machines} machines`
+    const first = machines === 1 ? /^First connection to / : `First connection to ${machines} servers`
     await expect(this.page.getByText(first)).toBeVisible(patience)
-    await this.page.getByRole('checkbox', { name: /^I compared / }).click()
+    await this.page.getByRole('checkbox', { name: /^I verified / }).click()
   }
 
   /** Sets the image for the network test. Uses only the keyboard, because some specs count clicks. */
   async testWith(image: string): Promise<void> {
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
-    await this.page.getByLabel('Image for the test').fill(image)
+    await this.page.getByLabel('Test image').fill(image)
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
   }
 
   /** Starts the setup once its button is enabled. */
   async run(): Promise<void> {
     await this.page
-      .getByRole('button', { name: /^(Set up|Add) \d+ machines?$/, disabled: false })
+      .getByRole('button', { name: /^(Set up|Add) \d+ servers?$/, disabled: false })
       .click(patience)
   }
 
@@ -61,7 +61,7 @@ export class SetupPages {
 
   step(machine: string, title: string | RegExp): Locator {
     return this.page
-      .getByRole('list', { name: `Steps of ${machine}`, exact: true })
+      .getByRole('list', { name: `Steps for ${machine}`, exact: true })
       .getByRole('listitem')
       .filter({ hasText: title })
   }

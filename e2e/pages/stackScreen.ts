@@ -19,11 +19,11 @@ export class StackScreen {
   constructor(screen: Screen) {
     const { main, page } = screen
     this.#screen = screen
-    this.name = main.getByRole('textbox', { name: 'Name of the stack' })
+    this.name = main.getByRole('textbox', { name: 'Stack name' })
     this.code = main.locator('.cm-content[contenteditable=true]')
     this.files = main.getByRole('region', { name: 'Files' })
     this.problems = main.getByRole('region', { name: 'Problems' })
-    this.sentence = main.getByRole('status', { name: 'What deploying does' })
+    this.sentence = main.getByRole('status', { name: 'Plan summary' })
     this.prune = main.getByRole('checkbox', { name: 'Prune services not in the file' })
     this.outcome = page.locator('[data-state][role=status]')
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
@@ -54,7 +54,7 @@ export class StackScreen {
   /** A plan item, such as `web`. */
   item(name: string): Locator {
     return this.#screen.main
-      .getByRole('navigation', { name: 'Items of the plan' })
+      .getByRole('navigation', { name: 'Plan items' })
       .getByRole('button', { name: new RegExp(`\\b${name}\\b`) })
   }
 

@@ -91,7 +91,7 @@ describe('the browser host', () => {
   it('warns if it listens on a non-loopback address', async () => {
     const host = start('--port', '0', '--listen', '0.0.0.0')
     await host.ready()
-    expect(host.said.err).toMatch(/listening on 0\.0\.0\.0: whoever reaches this port/)
+    expect(host.said.err).toMatch(/listening on 0\.0\.0\.0: anyone who can reach this port/)
   })
 
   it('prints a short error if it cannot start', async () => {
@@ -101,7 +101,7 @@ describe('the browser host', () => {
     expect(await taken.ended).toBe(1)
     expect(taken.said).toEqual({
       out: '',
-      err: 'swarmdeck: The port is taken. Choose another with --port, or 0 for any free one.\n',
+      err: 'swarmdeck: The port is already in use. Choose another with --port, or use --port 0 for any free port.\n',
     })
     for (const args of [['--port', 'x'], ['--nonsense'], ['--token', 'a b']]) {
       const wrong = start(...args)

@@ -72,7 +72,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('region', { name: 'On nodes', exact: true })).toBeVisible()
     await look('volume')
     await screen.goTo('storage/+new')
-    await expect(screen.region('Try it on every node')).toBeVisible()
+    await expect(screen.region('Test the share')).toBeVisible()
     await look('new volume')
     await screen.goTo('storage/+backups')
     await expect(screen.table('Backups').rows.first()).toBeVisible()
@@ -110,10 +110,10 @@ for (const { colorScheme, ...size } of windows) {
     await screen.tab('Labels').click()
     await look('node labels')
     await screen.tab('Machine').click()
-    await expect(screen.region('Link to this node')).toBeVisible()
+    await expect(screen.region('Connection to this node')).toBeVisible()
     await look('node machine')
-    await screen.button('Reach it another way…').click()
-    await expect(screen.dialog.getByRole('button', { name: 'Test and save way' })).toBeVisible()
+    await screen.button('Set custom route…').click()
+    await expect(screen.dialog.getByRole('button', { name: 'Test and save' })).toBeVisible()
     await look('custom node connection')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
@@ -136,10 +136,10 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('grid').getByRole('row').nth(1)).toBeVisible()
     await look('stack')
     await screen.goTo('stacks/shop/history')
-    await expect(screen.main.getByRole('heading', { name: 'Not deployed from here yet' })).toBeVisible()
+    await expect(screen.main.getByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
     await look('history of a stack')
     await screen.goTo('stacks/+new')
-    await expect(screen.button('Begin with an empty file')).toBeVisible()
+    await expect(screen.button('Start with an empty file')).toBeVisible()
     await look('new stack')
     await screen.goTo('stacks/shop/edit')
     const code = new StackScreen(screen)
@@ -191,7 +191,7 @@ for (const { colorScheme, ...size } of windows) {
     for (const tab of ['Logs', 'Terminal', 'Processes', 'Files', 'Metrics', 'History', 'Inspect']) {
       await screen.tab(tab).click()
       await expect(screen.main.getByRole('tabpanel', { name: tab })).not.toBeEmpty()
-      await expect(screen.main.getByRole('status', { name: /^Reading/ })).toHaveCount(0)
+      await expect(screen.main.getByRole('status', { name: /^(Reading|Loading)/ })).toHaveCount(0)
       await look(`task, ${tab}`)
     }
 
@@ -246,7 +246,7 @@ for (const { colorScheme, ...size } of windows) {
       await expect(screen.dialog).toBeHidden()
     }
     await screen.goTo('cluster/recovery')
-    await expect(screen.main.getByRole('button', { name: 'Look again' })).toBeVisible()
+    await expect(screen.main.getByRole('button', { name: 'Check again' })).toBeVisible()
     await look('recovery')
 
     await page.keyboard.press('Control+k')

@@ -9,7 +9,7 @@ test('a rule raises an alert, and muting clears the count', { tag: '@core' }, as
   await dialog.getByLabel('Name').fill('Any memory')
   await dialog.getByRole('combobox', { name: 'When' }).click()
   await page.getByRole('option', { name: 'Memory of a node' }).click()
-  await dialog.getByLabel('Over').fill('1')
+  await dialog.getByLabel('Threshold').fill('1')
   await dialog.getByLabel('For at least').fill('0')
   await dialog.getByRole('button', { name: 'Save rule' }).click()
   await expect(screen.main.getByRole('list', { name: 'Rules' })).toContainText(/Any memory.*1 ?%/)

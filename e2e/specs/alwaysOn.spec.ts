@@ -16,7 +16,7 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
   const page = await swarmdeck.open('/settings')
   const button = (name: string) => page.getByRole('button', { name, exact: true })
-  const bar = page.getByRole('region', { name: 'Which Swarmdeck' })
+  const bar = page.getByRole('region', { name: 'Swarmdeck instance' })
 
   await button('Choose…').click()
   await expect(bar).toBeHidden()
@@ -52,5 +52,5 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   await expect(page.getByRole('heading', { name: 'Always-on host' })).toBeVisible()
   await page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /^lab/ }).click()
   await page.getByRole('link', { name: 'Automation' }).click()
-  await expect(page.getByText('Nothing runs by itself yet')).toBeVisible()
+  await expect(page.getByText('No automation rules yet')).toBeVisible()
 })

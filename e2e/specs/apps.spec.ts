@@ -8,7 +8,7 @@ test(
     const { page } = screen
     await screen.goTo('apps')
     const web = screen.table('Apps').row('shop_web')
-    await expect(web).toContainText('2 commits')
+    await expect(web).toContainText('2 pending commits')
     await web.getByRole('link', { name: 'shop_web' }).click()
 
     const versions = screen.main.getByRole('list', { name: 'Versions' }).getByRole('listitem')
@@ -16,8 +16,8 @@ test(
     await expect(screen.main.getByRole('log')).toContainText('npm run build')
     const earlier = versions.filter({ hasText: '0c77be2' })
     await earlier.getByRole('button', { name: 'More for 0c77be2' }).click()
-    await page.getByRole('menuitem', { name: 'Start beside the live version…' }).click()
-    await screen.dialog.getByRole('button', { name: 'Start beside' }).click()
+    await page.getByRole('menuitem', { name: 'Start as canary…' }).click()
+    await screen.dialog.getByRole('button', { name: 'Start canary' }).click()
     const traffic = screen.main.getByRole('region', { name: 'Traffic' })
     await expect(traffic.getByRole('region', { name: '0c77be2' })).toContainText('6/6')
     await traffic.getByRole('button', { name: /^10 ?%/ }).click()

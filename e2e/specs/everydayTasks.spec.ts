@@ -22,7 +22,9 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   const dialog = page.getByRole('dialog')
   const tray = page.getByRole('region', { name: 'Operations', exact: true })
   const place = (name: string) =>
-    page.getByRole('navigation', { name: 'Places' }).getByRole('link', { name: new RegExp(`^${name}`) })
+    page
+      .getByRole('navigation', { name: 'Cluster pages' })
+      .getByRole('link', { name: new RegExp(`^${name}`) })
   const row = (table: string, name: string) =>
     main.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: name }).first()
   const button = (name: string | RegExp, within: Page | Locator = main) =>

@@ -28,7 +28,7 @@ test(
       const form = await welcome.addByAddress()
       await form.ssh({ name: 'prod', host: lab.address('node1'), user: 'root', keyPath: lab.key() })
       await form.add()
-      await link.notice.getByRole('button', { name: 'Compare its key…' }).click()
+      await link.notice.getByRole('button', { name: 'Verify host key…' }).click()
       const contact = new FirstContact(page)
       await contact.paste(keygenLine(lab, 'node2'))
       await expect(contact.verdict).toHaveAttribute('data-status', 'bad')
@@ -58,7 +58,7 @@ test(
     await test.step('deploy a stack', async () => {
       const stack = new StackScreen(screen)
       await screen.goTo('stacks/+new')
-      await screen.button('Begin with an empty file').click()
+      await screen.button('Start with an empty file').click()
       await stack.name.fill('shop')
       await stack.write(stackFile)
       await stack.isRight()

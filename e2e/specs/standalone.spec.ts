@@ -38,7 +38,7 @@ test(
     await expect(projects.panel).toContainText('docker compose 2', settled)
 
     await projects.start()
-    await projects.dialog.getByLabel('Name of the project').fill('shop')
+    await projects.dialog.getByLabel('Project name').fill('shop')
     await projects.from('Folder')
     await projects.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
     await projects.look()
@@ -58,13 +58,13 @@ test(
     await projects.dialog.getByLabel('Remove its volumes too').check()
     await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
     await projects.confirm('Take shop down')
-    await expect(projects.panel).toContainText('None yet.', settled)
+    await expect(projects.panel).toContainText('No projects yet.', settled)
     expect(await cli('node2', 'ps', '-aq')).toBe('')
     expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
 
     // An invalid file shows Compose's error and leaves no containers.
     await projects.start()
-    await projects.dialog.getByLabel('Name of the project').fill('broken')
+    await projects.dialog.getByLabel('Project name').fill('broken')
     await projects.dialog.getByLabel('compose.yaml').fill('services:\n  web:\n    imagine: nginx\n')
     await projects.look()
     await projects.confirm('Start broken')

@@ -33,7 +33,7 @@ test(
 
     await screen.operations.fold()
     await screen.go('Activity')
-    await screen.main.getByText('Done from here', { exact: true }).click()
+    await screen.main.getByText('Swarmdeck actions', { exact: true }).click()
     const entry = screen.main.getByRole('listitem').filter({ hasText: '2 replicas' })
     await expect(entry).toContainText('web')
     await expect(entry.getByRole('img', { name: 'Done' })).toBeVisible()

@@ -32,7 +32,7 @@ test.describe('on new servers', () => {
       let page = new ClusterPage(screen)
       const problem = new SwarmProblem(screen.page)
       await problem.button('Create a swarm…').click()
-      await expect(page.dialog.root.getByLabel('Address that the other nodes reach it at')).toHaveValue(first)
+      await expect(page.dialog.root.getByLabel('Advertise address')).toHaveValue(first)
       await expect(page.dialog.commands).toHaveText([`docker swarm init --advertise-addr ${first}`])
       await page.dialog.confirm('Create swarm')
       await expect(page.joinLine('worker').copy).toBeVisible(settled)
@@ -101,11 +101,11 @@ test.describe('on new servers', () => {
 
       // The last manager can leave only after the cluster's name is typed.
       await screen.button('Leave swarm…').click()
-      await expect(page.dialog.verb('Leave and end swarm')).toBeDisabled()
+      await expect(page.dialog.verb('Leave and delete swarm')).toBeDisabled()
       await page.dialog.typedName.fill('second')
-      await expect(page.dialog.verb('Leave and end swarm')).toBeDisabled()
+      await expect(page.dialog.verb('Leave and delete swarm')).toBeDisabled()
       await page.dialog.typedName.fill('first')
-      await page.dialog.confirm('Leave and end swarm')
+      await page.dialog.confirm('Leave and delete swarm')
       await expect(new SwarmProblem(screen.page).button('Create a swarm…')).toBeVisible(settled)
       expect(await standing('node1')).toBe('inactive false')
       for (const secret of [token, shown]) expect(swarmdeck.log()).not.toContain(secret)

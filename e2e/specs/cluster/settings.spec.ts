@@ -41,8 +41,8 @@ test(
     await expect(dialog.field('Snapshot every')).toHaveAttribute('aria-invalid', 'true')
     await expect(dialog.verb('Change settings')).toBeDisabled()
     await dialog.field('Snapshot every').fill('9000')
-    await dialog.field('Ended tasks kept').fill('7')
-    await dialog.field('Node certificates last').fill('30')
+    await dialog.field('Stopped tasks kept').fill('7')
+    await dialog.field('Node certificate lifetime').fill('30')
     await expect(dialog.commands).toHaveText([
       'docker swarm update --task-history-limit 7 --snapshot-interval 9000 --cert-expiry 720h',
     ])

@@ -138,7 +138,7 @@ test.describe('with an SSH agent', () => {
         await expect(dialog.field('Port')).toHaveValue('2200')
         await expect(dialog.field('Login')).toHaveValue('root')
         await dialog.add()
-        const asks = page.getByRole('dialog', { name: /asks$/ })
+        const asks = page.getByRole('dialog', { name: /^Log in to / })
         await asks.getByLabel('Password:').fill('424242')
         await asks.getByRole('button', { name: 'Answer' }).click()
         await link.isUp()

@@ -40,7 +40,7 @@ test(
     await logs.search.fill('^((.+)+)+!$')
     await expect(logs.pane.getByRole('alert')).toBeVisible()
     await logs.search.fill('nobody says this')
-    await expect(logs.hits).toHaveText('No hits')
+    await expect(logs.hits).toHaveText('No matches')
     await logs.onlyHits.click()
     await expect(logs.pane.getByText('No lines match.')).toBeVisible()
   },

@@ -73,12 +73,12 @@ test('labels are added, changed and removed, and undone from the tray', async ({
   await expect(dialog.consequences).toContainText(['disk=ssd', 'zone', 'old', 'fast'])
   const command = (await dialog.commands.innerText()).trim()
   await dialog.confirm('Change labels of node2')
-  await screen.operations.expectDone('Labelling node2')
+  await screen.operations.expectDone('Labeling node2')
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
   await expect.poll(async () => (await docker.tasks('fast'))[0]?.Node).toBe('node2')
 
   await screen.operations.unfold()
-  await screen.operations.undo('Labelling node2').click()
+  await screen.operations.undo('Labeling node2').click()
   await dialog.confirm('Change labels of node2')
   await expect
     .poll(async () => (await docker.inspect('node', 'node2')).Spec.Labels)

@@ -36,7 +36,7 @@ test(
 
     await screen.tab('Machine').click()
     await expect(node.link.getByRole('alert')).toContainText('node3')
-    await node.link.getByRole('button', { name: 'Compare its key…' }).click()
+    await node.link.getByRole('button', { name: 'Verify host key…' }).click()
     const contact = new FirstContact(screen.page)
     expect(await contact.fingerprint()).toBe(machines.fingerprint('node3'))
     await contact.paste(keygenLine(machines, 'node2'))
@@ -49,18 +49,18 @@ test(
     await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
 
     // A custom connection is saved only if it reaches the same node.
-    await node.link.getByRole('button', { name: 'Reach it another way…' }).click()
-    const way = screen.page.getByRole('dialog', { name: 'Reach node3 another way' })
+    await node.link.getByRole('button', { name: 'Set custom route…' }).click()
+    const way = screen.page.getByRole('dialog', { name: 'Custom route to node3' })
     await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))
     await way.getByLabel('Login', { exact: true }).first().fill('ops')
-    await way.getByRole('button', { name: 'Test and save way' }).click()
+    await way.getByRole('button', { name: 'Test and save' }).click()
     await expect(way.getByRole('alert')).toHaveAttribute('data-code', 'nodeLink.otherMachine', settled)
     await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node3'))
-    await way.getByRole('button', { name: 'Test and save way' }).click()
+    await way.getByRole('button', { name: 'Test and save' }).click()
     await expect(way).toBeHidden(settled)
     await expect(node.link).toContainText(`ops@${machines.address('node3')}`)
     await expect(node.state).toContainText('Ready')
-    await node.link.getByRole('button', { name: 'Forget its own way' }).click()
+    await node.link.getByRole('button', { name: 'Remove custom route' }).click()
     await expect(node.link).toContainText(`root@${machines.address('node3')}`)
 
     await node.choose('Remove…')

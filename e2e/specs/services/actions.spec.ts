@@ -87,7 +87,7 @@ test('several services are scaled and removed at once', async ({ cluster, docker
   await services.tick('gamma').click()
   await services.bulkAction('Scale').click()
   const dialog = new ActionDialog(screen.page)
-  await dialog.field('Replicas of each').fill('2')
+  await dialog.field('Replicas per service').fill('2')
   await expect(dialog.commands).toHaveText(['docker service scale alpha=2', 'docker service scale gamma=2'])
   await dialog.confirm('Scale 2 services')
   await expect(services.row('alpha')).toContainText('2/2', settled)

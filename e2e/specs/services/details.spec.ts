@@ -35,7 +35,7 @@ test('a node shows its tasks, labels and spec', { tag: '@core' }, async ({ clust
   await expect(screen.main.getByRole('tabpanel')).toContainText(told.Description.Engine.EngineVersion)
   await docker('node1', 'service', 'rm', 'web')
   await screen.tab('Tasks').click()
-  await expect(screen.main.getByText('Nothing runs here now.')).toBeVisible()
+  await expect(screen.main.getByText('No tasks are currently running.')).toBeVisible()
 })
 
 test('an unknown service, node or stack shows a not-found message', async ({ cluster }) => {

@@ -8,14 +8,14 @@ test('editing a service changes only the edited settings', async ({ demo: screen
   await page.keyboard.press('e')
   const form = page.getByRole('form', { name: 'Settings of shop_web' })
   const field = (name: string) => form.getByRole('textbox', { name, exact: true })
-  const outcome = form.getByRole('complementary', { name: 'What would happen' })
+  const outcome = form.getByRole('complementary', { name: 'Preview' })
 
   // Retyping the original value does not count as a change.
   const image = await field('Image').inputValue()
   await field('Image').fill(image.replace(/:.*/, ':4.11.3'))
-  await expect(form.getByRole('button', { name: 'Undo the change of Image' })).toBeVisible()
+  await expect(form.getByRole('button', { name: 'Undo the change to Image' })).toBeVisible()
   await field('Image').fill(image)
-  await expect(form.getByRole('button', { name: 'Undo the change of Image' })).toBeHidden()
+  await expect(form.getByRole('button', { name: 'Undo the change to Image' })).toBeHidden()
 
   await field('Memory limit').fill('lots')
   await field('Memory limit').press('Control+Enter')

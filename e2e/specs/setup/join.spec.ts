@@ -11,7 +11,7 @@ test(
     await cli('node1', 'swarm', 'init', '--advertise-addr', machines.address('node1'))
     const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })
     const { page } = await new Cluster(swarmdeck, id).open('cluster')
-    await page.getByRole('button', { name: 'Add machines…' }).click({ timeout: 30_000 })
+    await page.getByRole('button', { name: 'Add servers…' }).click({ timeout: 30_000 })
 
     const setup = new SetupPages(page)
     await setup.check(

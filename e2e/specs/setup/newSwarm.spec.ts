@@ -41,7 +41,7 @@ test.describe('three servers, one without Docker and one that needs a password',
         `ssh -i ${machines.key} root@${machines.address('node3')}`,
       )
       await setup.compareKeys(3)
-      await page.getByLabel(/^Password of ops@/).fill('swarm', { timeout: 60_000 })
+      await page.getByLabel(/^Password for ops@/).fill('swarm', { timeout: 60_000 })
       await page.keyboard.press('Enter')
       await setup.testWith(testImage)
       await expect(setup.machine('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
@@ -79,7 +79,7 @@ test.describe('two servers from ~/.ssh/config', () => {
       const setup = new SetupPages(page)
       await setup.begin()
       for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
-      await page.getByRole('button', { name: 'Check 2 machines' }).click()
+      await page.getByRole('button', { name: 'Check 2 servers' }).click()
       await setup.testWith(testImage)
       await setup.run()
       await setup.expectReady()

@@ -121,7 +121,7 @@ test(
       const dialog = page.getByRole('dialog')
       await dialog.getByRole('textbox', { name: 'Folder' }).fill(join(folder, name))
       await expect(dialog.getByLabel('Build arguments')).toHaveValue(args)
-      await dialog.getByRole('button', { name: 'Look what happens' }).click()
+      await dialog.getByRole('button', { name: 'Preview' }).click()
       await dialog.getByRole('button', { name: 'Build and push' }).click()
       await expect(dialog).toBeHidden()
       await screen.operations.expectDone(`adapted-${name}`, settled.timeout)

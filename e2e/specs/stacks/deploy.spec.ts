@@ -45,7 +45,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   const dialog = new ActionDialog(screen.page)
 
   // Clicking an error jumps to its line.
-  await screen.button('Begin with an empty file').click()
+  await screen.button('Start with an empty file').click()
   await stack.name.fill('shop')
   await stack.write(file('1.0', withCache).replace('image:', 'imagee:'))
   await expect(stack.problems.locator('[data-severity=error]').first()).toBeVisible()
@@ -89,7 +89,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await docker('node1', 'service', 'scale', '--detach', 'shop_web=1')
   await screen.goTo('stacks/shop')
   await screen.main.getByRole('link', { name: 'Redeploy' }).click()
-  await expect(stack.field('shop_web', 'replicas')).toContainText('changed by hand')
+  await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
 
   // Rolling back to the first revision shows a plan first.
   await screen.goTo('stacks/shop/history')
@@ -98,14 +98,14 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   const comparison = screen.region('Comparison')
   await expect(comparison.getByRole('region', { name: 'shop_web' })).toContainText('2 of')
   await expect(comparison.getByRole('row').filter({ hasText: 'replicas' })).toContainText('23')
-  await comparison.getByText('What they did').click()
+  await comparison.getByText('Changes made').click()
   await expect(comparison.getByRole('row').filter({ hasText: 'data' })).toContainText('Create')
-  await stack.revision(1).getByRole('link', { name: 'Go back to 1…' }).click()
+  await stack.revision(1).getByRole('link', { name: 'Roll back to 1…' }).click()
   await expect(stack.field('shop_web', 'image')).toContainText('1.0')
-  await expect(stack.field('shop_web', 'replicas')).toContainText('changed by hand')
+  await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
   await stack.item('data').click()
   await expect(screen.region('shop_data')).toContainText('node1')
-  await screen.button('Go back to revision 1').click()
+  await screen.button('Roll back to revision 1').click()
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
   await screen.goTo('stacks/shop/history')
   await expect(stack.revision(3)).toContainText('Done', settled)
@@ -169,7 +169,7 @@ test('the editor suggests names from the swarm and compares the files with the r
   const stack = new StackScreen(screen)
 
   // Accepting a suggested network also declares it as external.
-  await screen.button('Begin with an empty file').click()
+  await screen.button('Start with an empty file').click()
   await stack.name.fill('wiki')
   await stack.write(`${file('1.0').replace('replicas: 2', 'replicas: 1')}    networks:\n      - `)
   await screen.page.keyboard.press('ControlOrMeta+Space')
@@ -187,15 +187,15 @@ test('the editor suggests names from the swarm and compares the files with the r
   // Manual changes appear on the stack's page and in the editor's comparison.
   await docker('node1', 'service', 'scale', '--detach', 'wiki_web=3')
   await screen.goTo('stacks/wiki')
-  await expect(screen.main.getByRole('status', { name: 'Changed by hand' })).toContainText(
+  await expect(screen.main.getByRole('status', { name: 'Changed manually' })).toContainText(
     /web.*replicas.*1.*3/,
   )
   await screen.goTo('stacks/wiki/edit')
   await screen.button('Compare').click()
   await expect(screen.main.getByRole('textbox', { name: 'wiki as it runs' })).toContainText('replicas: 3')
-  await expect(screen.main.getByRole('textbox', { name: 'wiki as these files make it' })).not.toContainText(
-    'replicas: 3',
-  )
+  await expect(
+    screen.main.getByRole('textbox', { name: 'wiki after deploying these files' }),
+  ).not.toContainText('replicas: 3')
 })
 
 test('deploys a stack and its referenced files from a Git branch', async ({ cluster, docker, swarmdeck }) => {
