@@ -21,7 +21,10 @@ export async function takeSizes(session: DesktopSession, camera: Camera): Promis
       page.setDefaultTimeout(timeout)
       await page.getByRole('region', { name: 'Needs attention' }).waitFor()
       await settled(page)
-      for (const place of await page.getByRole('navigation', { name: 'Places' }).getByRole('link').all()) {
+      for (const place of await page
+        .getByRole('navigation', { name: 'Cluster pages' })
+        .getByRole('link')
+        .all()) {
         await place.click()
         await settled(page)
         await page

@@ -40,5 +40,5 @@ export const meet =
       secret: 'x',
     })
     await dialog.test()
-    await page.getByRole('dialog', { name: /^First contact/ }).waitFor()
+    await page.getByRole('dialog', { name: /^Verify the host key/ }).waitFor()
   }
