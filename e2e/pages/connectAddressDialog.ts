@@ -90,8 +90,8 @@ export class AddressDialog {
 
   async #selectType(type: string): Promise<void> {
     await this.root
-      .getByRole('radiogroup', { name: 'How the engine is reached' })
-      .getByText(type, { exact: true })
+      .getByRole('radiogroup', { name: 'Connection type' })
+      .getByText(way, { exact: true })
       .click()
   }
 
@@ -108,10 +108,8 @@ export class AddressDialog {
     if (server.keyPath !== undefined) {
       await group.getByLabel('Private key file', { exact: true }).fill(server.keyPath)
     }
-    if (server.secret !== undefined) {
-      await field(login === 'password' ? 'Password' : 'Passphrase, where the key has one').fill(
-        server.secret,
-      )
+    if (machine.secret !== undefined) {
+      await field(login === 'password' ? 'Password' : 'Passphrase (if the key has one)').fill(machine.secret)
     }
   }
 }

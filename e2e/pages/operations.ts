@@ -22,8 +22,8 @@ export class Operations {
     await this.#tray.getByRole('button', { name: 'Show all operations' }).click()
   }
 
-  async collapse(): Promise<void> {
-    await this.#tray.getByRole('button', { name: 'Fold the operations' }).click()
+  async fold(): Promise<void> {
+    await this.#tray.getByRole('button', { name: 'Collapse operations' }).click()
   }
 
   /** An operation in the expanded list. */

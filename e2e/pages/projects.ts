@@ -28,8 +28,8 @@ export class Projects {
     await this.dialog.getByText(kind, { exact: true }).click()
   }
 
-  async preview(): Promise<void> {
-    await this.dialog.getByRole('button', { name: 'Look what happens' }).click()
+  async look(): Promise<void> {
+    await this.dialog.getByRole('button', { name: 'Preview' }).click()
   }
 
   async confirm(label: string): Promise<void> {

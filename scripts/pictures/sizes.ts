@@ -20,10 +20,13 @@ export async function captureSizes(session: DesktopSession, camera: Camera): Pro
       const page = await open(`/c/${id}/overview`)
       page.setDefaultTimeout(LOAD_TIMEOUT_MS)
       await page.getByRole('region', { name: 'Needs attention' }).waitFor()
-      await waitForRender(page)
-      for (const link of await page.getByRole('navigation', { name: 'Places' }).getByRole('link').all()) {
-        await link.click()
-        await waitForRender(page)
+      await settled(page)
+      for (const place of await page
+        .getByRole('navigation', { name: 'Cluster pages' })
+        .getByRole('link')
+        .all()) {
+        await place.click()
+        await settled(page)
         await page
           .getByRole('status', { name: /^(?:Reading|Loading)/ })
           .first()
