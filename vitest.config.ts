@@ -5,14 +5,14 @@ import { defineConfig } from 'vitest/config'
 const slow = ['src/**/*.slow.test.ts']
 /** These run the shell scripts that Swarmdeck sends to Linux nodes, or need other POSIX tools. */
 const posixOnly = [
-  'src/main/features/apps/previews/tendPreviews.test.ts',
+  'src/main/features/apps/previews/previewReconciler.test.ts',
   'src/main/features/cluster/{detour,newCluster,backups/adoptedBackups}.test.ts',
   'src/main/features/cluster/raftState/{job*,look,transfer}.test.ts',
   'src/main/core/hosts/{shellOver,sudoPassword}.test.ts',
-  'src/main/core/logs/searchPast.test.ts',
+  'src/main/core/logs/searchHistory.test.ts',
   'src/main/features/metrics/readerProgram.test.ts',
   'src/main/features/nodes/network/overlay/overlayScript.test.ts',
-  'src/main/features/operations/cutOffForcing.test.ts',
+  'src/main/features/operations/interruptedRecovery.test.ts',
   'src/main/features/standalone/{composeScript,lentLogins,lookThere}.test.ts',
   'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]
@@ -76,7 +76,7 @@ export default defineConfig({
           ...labTimeouts,
           environment: 'node',
           include: ['src/**/*.lab.ts'],
-          setupFiles: ['src/testing/lab/wholeSwarm.ts'],
+          setupFiles: ['src/testing/lab/resetSwarm.ts'],
           fileParallelism: false,
         },
       },

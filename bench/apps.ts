@@ -8,10 +8,10 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { action } from '../src/shared/actions/index.ts'
-import { connectedApp } from './parts/connectedApp.ts'
-import { findLab, type BenchLab } from './parts/findLab.ts'
-import { computeStats, formatTable, type Stats } from './parts/figures.ts'
-import { createLabDocker } from './parts/labDocker.ts'
+import { connectedApp } from './helpers/connectedApp.ts'
+import { findLab, type BenchLab } from './helpers/findLab.ts'
+import { computeStats, formatTable, type Stats } from './helpers/stats.ts'
+import { createLabDocker } from './helpers/labDocker.ts'
 
 const execute = promisify(execFile)
 const nodes = [1, 2, 3] as const

@@ -7,9 +7,9 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { LabApp } from '../src/testing/lab/labApp.ts'
-import { connectedApp } from './parts/connectedApp.ts'
-import { findLab, type BenchLab } from './parts/findLab.ts'
-import { computeStats, formatTable } from './parts/figures.ts'
+import { connectedApp } from './helpers/connectedApp.ts'
+import { findLab, type BenchLab } from './helpers/findLab.ts'
+import { computeStats, formatTable } from './helpers/stats.ts'
 
 const volume = 'bench-backup'
 const volumePath = `/var/lib/docker/volumes/${volume}/_data`

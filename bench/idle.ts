@@ -7,12 +7,12 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
 import { token } from '../src/testing/server/webHostFixture.ts'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract, type Client } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { formatTable } from './parts/figures.ts'
-import { describeMachine } from './parts/largeSwarm.ts'
-import { stopProcess, getResourceUsage, startMeasuredApp } from './parts/measured.ts'
+import { formatTable } from './helpers/stats.ts'
+import { describeMachine } from './helpers/largeSwarm.ts'
+import { stopProcess, getResourceUsage, startMeasuredApp } from './helpers/appProcess.ts'
 
 const CLUSTER_COUNT = 20
 const NODE_COUNT = 10
@@ -29,7 +29,7 @@ interface IdleUsage {
 
 /** @param rounds the length of each measurement, in multiples of 20 s (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
-  const helpersDir = join(import.meta.dirname, 'parts')
+  const helpersDir = join(import.meta.dirname, 'helpers')
   const engines = fork(join(helpersDir, 'demoEngines.ts'), [CLUSTER_COUNT, NODE_COUNT, SERVICE_COUNT].map(String))
   const largeEngine = fork(join(helpersDir, 'demoEngines.ts'), [1, large.nodes, large.services].map(String))
   let app: ChildProcess | null = null

@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
-import { findLab } from './parts/findLab.ts'
-import { computeStats, formatMs, formatTable, type Stats } from './parts/figures.ts'
-import { appMethod, cliMethod, dockerodeMethod, type Target, type Method } from './parts/sshWays.ts'
+import { findLab } from './helpers/findLab.ts'
+import { computeStats, formatMs, formatTable, type Stats } from './helpers/stats.ts'
+import { appMethod, cliMethod, dockerodeMethod, type Target, type Method } from './helpers/sshMethods.ts'
 
 const ADDED_LATENCY_MS = 50
 const SERVICE_COUNT = 6
@@ -131,7 +131,7 @@ async function startDelayProxy(
   targets: readonly Target[],
 ): Promise<{ targets: Target[]; echoPort: number; stop: () => void }> {
   const args = [String(ADDED_LATENCY_MS / 2), ...targets.map(({ host, port }) => `${host}:${port}`), 'echo']
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'parts', 'delayProxy.ts'), ...args], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'helpers', 'delayProxy.ts'), ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const [line]: unknown[] = await once(createInterface(child.stdout), 'line')

@@ -8,13 +8,13 @@ import type { Page } from '@playwright/test'
 import { createTempFolders, startBrowserHost, type BrowserHost } from '../e2e/fixtures/host.ts'
 import { findLab as labAt, type Lab } from '../e2e/fixtures/lab.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract, type Client } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { computeStats, formatTable, type Stats } from './parts/figures.ts'
-import { findLab } from './parts/findLab.ts'
-import { describeMachine } from './parts/largeSwarm.ts'
-import { openPage, recordTasks } from './parts/page.ts'
+import { computeStats, formatTable, type Stats } from './helpers/stats.ts'
+import { findLab } from './helpers/findLab.ts'
+import { describeMachine } from './helpers/largeSwarm.ts'
+import { openPage, recordTasks } from './helpers/page.ts'
 
 const HISTORY_LINES = 200_000
 const LINES_PER_SECOND = 10_000

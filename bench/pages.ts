@@ -7,12 +7,12 @@ import { chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../e2e/chromium.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { token } from '../src/testing/server/webHostFixture.ts'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { formatTable } from './parts/figures.ts'
-import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './parts/largeSwarm.ts'
-import { timePages, type StepTimes } from './parts/pageTimes.ts'
+import { formatTable } from './helpers/stats.ts'
+import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './helpers/largeSwarm.ts'
+import { timePages, type StepTimes } from './helpers/pageTimes.ts'
 
 const viewport = { width: 1440, height: 900 } as const
 

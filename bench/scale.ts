@@ -7,13 +7,13 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { z } from 'zod'
 import { token } from '../src/testing/server/webHostFixture.ts'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { computeStats, formatTable } from './parts/figures.ts'
-import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './parts/largeSwarm.ts'
-import { simulateViewer } from './parts/lookOn.ts'
-import { getResourceUsage } from './parts/measured.ts'
+import { computeStats, formatTable } from './helpers/stats.ts'
+import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './helpers/largeSwarm.ts'
+import { simulateViewer } from './helpers/simulateViewer.ts'
+import { getResourceUsage } from './helpers/appProcess.ts'
 
 /** The wait after the first sync, and the measured period, which spans two metrics polls of the largest swarm. */
 const SETTLE_MS = 30_000

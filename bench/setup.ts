@@ -11,7 +11,7 @@ import { whyNoLab } from '../scripts/labControl.ts'
 import type { App } from '../src/main/app.ts'
 import { testApp } from '../src/testing/appFixture.ts'
 import type { Setup } from '../src/shared/model/setup.ts'
-import { computeStats, formatMs, formatTable } from './parts/figures.ts'
+import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
 
 const execute = promisify(execFile)
 const MANAGER_COUNT = 3
@@ -118,7 +118,7 @@ async function waitForSetup(app: App, id: string, predicate: (setup: Setup) => b
 async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
   const start = performance.now()
   const hosts = names.map((node) => lab.address(node))
-  await execute(join(import.meta.dirname, 'parts', 'setupByHand.sh'), [String(MANAGER_COUNT), image, ...hosts], {
+  await execute(join(import.meta.dirname, 'helpers', 'setupByHand.sh'), [String(MANAGER_COUNT), image, ...hosts], {
     env: { ...process.env, SSH_COMMAND: ssh },
     timeout: 180_000,
   })

@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
 import { type Folders, createTempFolders, stop } from '../e2e/fixtures/host.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
-import { computeStats, formatTable } from './parts/figures.ts'
-import { describeMachine } from './parts/largeSwarm.ts'
+import { computeStats, formatTable } from './helpers/stats.ts'
+import { describeMachine } from './helpers/largeSwarm.ts'
 
 /** Memory is measured this long after the paint, when the work that the start has triggered is done. */
 const SETTLE_MS = 5000
@@ -34,7 +34,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   await ensureBuilt()
   const session = await startDesktopSession()
   try {
-    const scripts = session.makeReadable(join(import.meta.dirname, 'parts', 'start'))
+    const scripts = session.makeReadable(join(import.meta.dirname, 'helpers', 'start'))
     const program = (...args: string[]): Program => ({
       args: ['-r', join(scripts, 'reportPaint.cjs'), ...args, ...electronFlags],
       first: [],

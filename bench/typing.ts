@@ -7,12 +7,12 @@ import type { Page } from '@playwright/test'
 import { z } from 'zod'
 import { createTempFolders, startBrowserHost } from '../e2e/fixtures/host.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
-import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract, type Client } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { computeStats, formatTable, type Stats } from './parts/figures.ts'
-import { describeMachine } from './parts/largeSwarm.ts'
-import { openPage, recordTasks } from './parts/page.ts'
+import { computeStats, formatTable, type Stats } from './helpers/stats.ts'
+import { describeMachine } from './helpers/largeSwarm.ts'
+import { openPage, recordTasks } from './helpers/page.ts'
 
 const FILE_SIZES_BYTES = [10_000, 990_000]
 const KEY_INTERVAL_MS = 120

@@ -59,7 +59,7 @@ describe('Vitest and Playwright reports', () => {
   it('list the slowest files first', () => {
     const files = [vitest, playwright].flatMap((each) => parseReport(each).files)
     expect(formatSlowestFiles(files)).toBe(
-      ['slowest test files:', '     4.5 s  b.lab.ts', '     3.0 s  e2e/specs/nodes/life.spec.ts'].join('\n'),
+      ['slowest test files:', '     4.5 s  b.lab.ts', '     3.0 s  e2e/specs/nodes/lifecycle.spec.ts'].join('\n'),
     )
     expect(formatSlowestFiles(files, 1)).not.toContain('life.spec.ts')
   })

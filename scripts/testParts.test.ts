@@ -17,9 +17,9 @@ test.each([
 test.each([
   ['src/main/features/setup/newSwarm.lab.ts', [], true],
   ['src/main/features/setup/newSwarm.lab.ts', ['apps', 'setup'], true],
-  ['src/main/features/setup/badDays.lab.ts', ['setup'], false],
-  ['src/main/features/setup/badDays.lab.ts', ['setup/'], true],
-  ['src/main/core/docker/link.lab.ts', ['connections'], true],
+  ['src/main/features/setup/failures.lab.ts', ['setup'], false],
+  ['src/main/features/setup/failures.lab.ts', ['setup/'], true],
+  ['src/main/core/docker/connection.lab.ts', ['connections'], true],
   ['src/main/server/rest/routes.lab.ts', ['rest'], true],
   ['e2e/specs/logs.spec.ts', ['logs'], true],
   ['e2e/specs/logs.spec.ts', ['.lab.ts'], false],

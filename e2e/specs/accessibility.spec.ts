@@ -3,7 +3,7 @@
 import { AxeBuilder } from '@axe-core/playwright'
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
-import { Welcome } from '../pages/connectWelcome.ts'
+import { Welcome } from '../pages/welcome.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
 const windows = [

@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { killService, removeService, startService } from '../../src/testing/lab/labService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
-import { AddressDialog } from '../pages/connectAddressDialog.ts'
-import { HostKeyDialog } from '../pages/connectFirstContact.ts'
-import { ConnectionStatus } from '../pages/connectLink.ts'
+import { AddressDialog } from '../pages/addressDialog.ts'
+import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
+import { ConnectionStatus } from '../pages/connectionStatus.ts'
 
 const start = startService(join(import.meta.dirname, '../../out/main/headless.js'))
 

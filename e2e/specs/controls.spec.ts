@@ -2,7 +2,7 @@
 // the demo swarm in the smallest window, in which overlaps are most likely.
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
-import { Welcome } from '../pages/connectWelcome.ts'
+import { Welcome } from '../pages/welcome.ts'
 
 const routes = [
   'overview',

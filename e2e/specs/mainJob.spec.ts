@@ -2,7 +2,7 @@
 import { expect, keygenLine, test } from '../fixtures/connect.ts'
 import { Screen } from '../pages/cluster.ts'
 import { ClusterPage } from '../pages/clusterPage.ts'
-import { HostKeyDialog } from '../pages/connectFirstContact.ts'
+import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
 import { Logs } from '../pages/logs.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { hasLab } from '../../src/testing/lab/labMachines.ts'
 import { labApp, type LabApp } from '../../src/testing/lab/labApp.ts'
-import { tryTemplate } from '../../src/testing/stacks/trialFixture.ts'
-import { builtInTemplates } from '../../src/main/features/stacks/templates/own/index.ts'
+import { tryTemplate } from '../../src/testing/stacks/tryTemplate.ts'
+import { builtInTemplates } from '../../src/main/features/stacks/templates/builtIn/index.ts'
 
 const image = process.env['SWARMDECK_TEMPLATE_IMAGE']
 /** Includes the download of the images, which the lab's own registry does not need. */

@@ -6,9 +6,9 @@ import { resolve } from 'node:path'
 import { endWithParent, runInstead } from '../main/core/platform/endWithParent.mjs'
 import { version } from '../main/core/version.ts'
 import { parseCommand, usage } from './arguments.ts'
-import { findLaunchProblem, explainLaunchFailure } from './desktopObstacle.ts'
+import { findLaunchProblem, explainLaunchFailure } from './launchProblems.ts'
 import { findElectronPackage, ensureElectron } from './electronBinary.ts'
-import { ensureNode } from './ownNode.ts'
+import { ensureNode } from './ensureNode.ts'
 import { runServiceCommand } from './service.ts'
 
 /** The first Node version whose SQLite module supports a busy timeout. */

@@ -1,7 +1,7 @@
 // Schemas for the fields of swarm objects that the simulation reads. Other fields pass through unchanged.
 import { z } from 'zod'
 import type { Alarm } from './clock.ts'
-import type { TlsInfo } from './seed/authorities.ts'
+import type { TlsInfo } from './seed/certificateAuthorities.ts'
 
 const labels = z.record(z.string(), z.string())
 

@@ -3,7 +3,7 @@ import { Clock } from './clock.ts'
 import { seededRandom } from './random.ts'
 import { demoIncidents, seedSwarm } from './seed/seed.ts'
 import { Cluster } from './swarm/cluster.ts'
-import { scheduleIncidents } from './swarm/life.ts'
+import { scheduleIncidents } from './swarm/incidents.ts'
 import { Orchestrator } from './swarm/orchestrator.ts'
 
 export interface SimulationOptions {

@@ -5,7 +5,7 @@ import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { DemoRedirect } from './features/frame/DemoRedirect.tsx'
 import { Frame } from './features/frame/Frame.tsx'
 import { NotFoundPage } from './features/frame/NotFoundPage.tsx'
-import { PageError } from './features/frame/PageFault.tsx'
+import { PageError } from './features/frame/PageError.tsx'
 import { OverviewPage } from './features/overview/OverviewPage.tsx'
 import { WelcomePage } from './features/welcome/WelcomePage.tsx'
 

@@ -2,8 +2,8 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, hostKey, keygenLine, addKnownHost, trustHosts, startAgent, test } from '../../fixtures/connect.ts'
-import { AddressDialog } from '../../pages/connectAddressDialog.ts'
-import { HostKeyDialog } from '../../pages/connectFirstContact.ts'
+import { AddressDialog } from '../../pages/addressDialog.ts'
+import { HostKeyDialog } from '../../pages/hostKeyDialog.ts'
 
 test(
   'verifies the host key of a jump host, then that of the manager',

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import packageJson from '../../../package.json' with { type: 'json' }
 import { installMissing } from '../../../scripts/debianPackages.ts'
-import { createAlertStore } from '../../../src/main/features/alerts/alertBook.ts'
+import { createAlertStore } from '../../../src/main/features/alerts/alertStore.ts'
 import { openDatabase } from '../../../src/main/core/store/database.ts'
 import { DesktopApp } from '../../electron/desktopApp.ts'
 import { electronFlags } from '../../electron/session.ts'

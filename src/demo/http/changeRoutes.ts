@@ -1,6 +1,6 @@
 // Routes that change the simulated swarm.
 import { z } from 'zod'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import { nodeSpec, serviceSpec } from '../objects.ts'
 import { addNetwork } from '../seed/networks.ts'
 import { findNetwork, findNode, findService } from '../swarm/find.ts'

@@ -1,5 +1,5 @@
 // GET /events: replays past events and then streams new ones, one JSON object per line.
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import type { SwarmEvent } from '../swarm/cluster.ts'
 import type { Filters } from './filters.ts'
 import { readFilters } from './filters.ts'

@@ -1,6 +1,6 @@
 // Parses Docker's `filters` query parameter: {"name":["x"]} or, from older clients, {"name":{"x":true}}.
 import { z } from 'zod'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 
 const filtersSchema = z.record(z.string(), z.union([z.array(z.string()), z.record(z.string(), z.boolean())]))
 

@@ -1,7 +1,7 @@
 // Lists, inspects and removes the containers on a demo node.
 import { isPastRunning, type DemoNode } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import { imageId, getLeftovers, type LeftoverContainer } from '../seed/leftovers.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { readFilters } from './filters.ts'

@@ -1,7 +1,7 @@
 // Images, build cache and disk usage on each demo node.
 import type { DemoNode } from '../objects.ts'
 import { digestOf, hash32 } from '../random.ts'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import { isBuildNode, imageId, getLeftovers, type DemoImage } from '../seed/leftovers.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { listContainers } from './hostRoutes.ts'

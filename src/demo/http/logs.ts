@@ -1,6 +1,6 @@
 // GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
 import type { DemoTask } from '../objects.ts'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import { findService, findTask } from '../swarm/find.ts'
 import type { OutputLine } from '../swarm/output.ts'
 import { outputOf } from '../swarm/output.ts'

@@ -1,7 +1,7 @@
 // POST /auth. The demo's own registry accepts any password except `wrong`. All other registries are unreachable, so that
 // made-up credentials are never saved for a real registry.
 import { z } from 'zod'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import type { Route } from './router.ts'
 
 const authBodySchema = z.looseObject({

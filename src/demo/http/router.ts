@@ -1,10 +1,10 @@
 // Matches requests to routes by method and path, with an optional API version prefix.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { z } from 'zod'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import type { DemoNode } from '../objects.ts'
 import type { Simulation } from '../simulation.ts'
-import { MAX_API_VERSION, MIN_API_VERSION } from './about.ts'
+import { MAX_API_VERSION, MIN_API_VERSION } from './systemViews.ts'
 
 export interface RouteContext {
   readonly simulation: Simulation

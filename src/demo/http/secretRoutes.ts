@@ -1,7 +1,7 @@
 // Routes for secrets and configs. As in Docker, a secret's data cannot be read back.
 import { z } from 'zod'
 import type { DemoSecret } from '../objects.ts'
-import { DockerApiError, rpcError } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { byPrefix } from '../swarm/find.ts'
 import { parseVersion } from '../swarm/services.ts'

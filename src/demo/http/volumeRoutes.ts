@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { DemoNode, DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { readFilters } from './filters.ts'
 import type { RouteContext, Route } from './router.ts'

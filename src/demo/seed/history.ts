@@ -1,7 +1,7 @@
 // Seeds the demo swarm with past events and the matching changes to its objects.
 import type { DemoSecret, DemoService } from '../objects.ts'
 import { digestOf } from '../random.ts'
-import { getEventFields } from '../swarm/announce.ts'
+import { getEventFields } from '../swarm/emitEvents.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 const MINUTE_MS = 60_000

@@ -1,6 +1,6 @@
 import type { DemoNode } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import { authority } from './authorities.ts'
+import { authority } from './certificateAuthorities.ts'
 
 export const engineVersion = '28.5.2'
 const GIB = 1024 ** 3

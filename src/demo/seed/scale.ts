@@ -1,5 +1,5 @@
 // Generates additional services for performance tests with a large swarm.
-import type { ServicePlan } from './plan.ts'
+import type { ServicePlan } from './servicePlan.ts'
 
 const teams = ['orders', 'billing', 'catalog', 'media', 'search', 'mail', 'reports', 'stock', 'maps', 'chat']
 const components = [

@@ -1,5 +1,5 @@
 // Validates a service spec with swarmkit's error messages, and applies swarmkit's defaults.
-import { DockerApiError, rpcError } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { DemoService, PortConfig, ServiceSpec } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints } from './constraints.ts'

@@ -3,7 +3,7 @@ import type { Clock } from '../clock.ts'
 import type { DemoNetwork, DemoNode, DemoSecret, DemoService, DemoTask, TaskState } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Random } from '../random.ts'
-import { newSwarm, type DemoSwarm } from './swarmItself.ts'
+import { newSwarm, type DemoSwarm } from './swarmState.ts'
 
 export interface SwarmEvent {
   readonly Type: string

@@ -1,5 +1,5 @@
 // Placement constraints as swarmkit reads them (constraint.Parse and NodeMatches).
-import { rpcError } from '../refusal.ts'
+import { rpcError } from '../dockerApiError.ts'
 import type { DemoNode } from '../objects.ts'
 
 export interface Constraint {

@@ -1,5 +1,5 @@
 // Finds an object by full ID, name or ID prefix, as Docker does.
-import { DockerApiError } from '../refusal.ts'
+import { DockerApiError } from '../dockerApiError.ts'
 import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 

@@ -1,7 +1,7 @@
 // Changing and removing nodes of the simulated swarm, with the engine's checks.
-import { DockerApiError, rpcError } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { DemoNode, NodeSpec } from '../objects.ts'
-import { emitNodeEvent } from './announce.ts'
+import { emitNodeEvent } from './emitEvents.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'
 

@@ -1,7 +1,7 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
 import type { DemoNode, DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
-import { emitServiceEvent, getEventFields } from './announce.ts'
+import { emitServiceEvent, getEventFields } from './emitEvents.ts'
 import type { Cluster } from './cluster.ts'
 import { isWanted } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'

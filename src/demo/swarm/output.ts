@@ -1,8 +1,8 @@
 // Generates task logs. Each line is derived from the task and the line number, so nothing is stored.
 import type { DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import type { LogFormat } from './voices.ts'
-import { generateLine } from './voices.ts'
+import type { LogFormat } from './logFormats.ts'
+import { generateLine } from './logFormats.ts'
 
 export interface OutputLine {
   readonly atMs: number

@@ -1,7 +1,7 @@
 // Creating, changing and removing services of the simulated swarm, with the engine's checks.
-import { DockerApiError, rpcError } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { DemoService, ServiceSpec } from '../objects.ts'
-import { emitServiceEvent, getEventFields } from './announce.ts'
+import { emitServiceEvent, getEventFields } from './emitEvents.ts'
 import { checkSpec, completeSpec, allocateEndpoint } from './checkSpec.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'

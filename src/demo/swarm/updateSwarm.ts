@@ -1,8 +1,8 @@
 // Updates the swarm spec and rotates its tokens, unlock key and root CA.
-import { DockerApiError, rpcError } from '../refusal.ts'
-import { authority } from '../seed/authorities.ts'
+import { DockerApiError, rpcError } from '../dockerApiError.ts'
+import { authority } from '../seed/certificateAuthorities.ts'
 import type { Cluster } from './cluster.ts'
-import type { SwarmSpec } from './swarmItself.ts'
+import type { SwarmSpec } from './swarmState.ts'
 
 export interface Rotations {
   readonly worker: boolean

@@ -6,7 +6,7 @@ import { desktopContract, type DesktopContract } from '../../shared/contract/des
 import { contract, type Caller, type Client, type Handlers } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { serve } from '../../shared/rpc/server.ts'
-import type { RpcTransport } from '../../shared/rpc/wire.ts'
+import type { RpcTransport } from '../../shared/rpc/transport.ts'
 import { createApp, type App } from '../app.ts'
 import type { AppDeps } from '../core/deps.ts'
 import { osUser } from '../core/platform/osUser.ts'

@@ -2,7 +2,7 @@
 import type { Client } from '../../shared/contract/index.ts'
 import type { Alert } from '../../shared/model/alert.ts'
 import type { AutomationState } from '../../shared/model/automation.ts'
-import type { NewestBackup } from '../../shared/model/backupReading.ts'
+import type { NewestBackup } from '../../shared/model/backupOverview.ts'
 import { firstOf } from '../../shared/util/streams.ts'
 
 export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number]

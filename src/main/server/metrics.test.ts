@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import type { NetworkTest } from '../../shared/model/networkTest.ts'
 import { sampleNode, sampleService } from '../../testing/state/samples.ts'
-import { runToCompletion } from '../../testing/inPortionsFixture.ts'
+import { runToCompletion } from '../../testing/runToCompletion.ts'
 import { formatPrometheus } from './metrics.ts'
 import type { NamedMetrics } from './clusterMetrics.ts'
 

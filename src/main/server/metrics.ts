@@ -4,7 +4,7 @@ import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluste
 import { countDirections, CONFIRM_AFTER_TESTS, type NetworkTest } from '../../shared/model/networkTest.ts'
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
 import type { MountedShare } from '../../shared/model/share.ts'
-import { runInSlices, type SliceableWork } from '../core/jobs/inPortions.ts'
+import { runInSlices, type SliceableWork } from '../core/jobs/runInSlices.ts'
 import { selectClusters } from '../features/metrics/index.ts'
 import {
   AUTOMATION_GAUGES,

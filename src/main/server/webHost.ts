@@ -16,7 +16,7 @@ import { handleRestRequest } from './rest/rest.ts'
 import { sendError } from './rest/response.ts'
 import { parseBearerToken, tokensMatch, type TokenStore, type TokenSession } from '../features/people/index.ts'
 import { handleWebhook, parseWebhookPath } from './webhookRoute.ts'
-import { acceptWebSocketTransports, rejectUpgrade } from './webSocketWire.ts'
+import { acceptWebSocketTransports, rejectUpgrade } from './webSocketTransport.ts'
 
 export interface WebHostOptions {
   readonly handlers: Handlers

@@ -2,9 +2,9 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import { createMemoryTransportPair } from '../../testing/shared/memoryWire.ts'
+import { createMemoryTransportPair } from '../../testing/shared/memoryTransport.ts'
 import { serve } from '../../shared/rpc/server.ts'
-import type { RpcTransport } from '../../shared/rpc/wire.ts'
+import type { RpcTransport } from '../../shared/rpc/transport.ts'
 import { connectApi, type ConnectedApi } from './client.ts'
 import { takeToken } from './token.ts'
 

@@ -6,10 +6,10 @@ import { desktopContract } from '../../shared/contract/desktop.ts'
 import { AppError } from '../../shared/errors.ts'
 import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import type { DesktopClient } from './desktop.ts'
-import { createReconnectingTransport, type ReconnectingTransport } from './keptWire.ts'
+import { createReconnectingTransport, type ReconnectingTransport } from './reconnectingTransport.ts'
 import type { LiveValue } from './liveValue.ts'
-import { chooseTransport, type TransportOpener } from './wire.ts'
-import type { TransportStatus } from './wireStatus.ts'
+import { chooseTransport, type TransportOpener } from './transport.ts'
+import type { TransportStatus } from './transportStatus.ts'
 
 export type TransportState = 'connecting' | 'open' | 'reconnecting' | 'refused'
 

@@ -5,7 +5,7 @@ import type { LinkState } from '../../shared/model/connection.ts'
 import { createClusterStore } from './clusterStore.ts'
 import { change, connection, node } from '../../testing/renderer/apiFixtures.ts'
 import { liveValue } from './liveValue.ts'
-import type { TransportStatus } from './wireStatus.ts'
+import type { TransportStatus } from './transportStatus.ts'
 
 const connected: LinkState = {
   state: 'connected',

@@ -7,7 +7,7 @@ import { applyChanges, emptySnapshot, type ClusterObjects, type SnapshotState } 
 import { followStream } from './followStream.ts'
 import { frameBatch } from './frameBatch.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
-import type { TransportStatus } from './wireStatus.ts'
+import type { TransportStatus } from './transportStatus.ts'
 
 export interface ClusterSnapshot extends ClusterObjects {
   readonly connection: Connection

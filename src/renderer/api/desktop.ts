@@ -3,7 +3,7 @@ import { createContext, useContext } from 'react'
 import type { DesktopContract } from '../../shared/contract/desktop.ts'
 import type { Client } from '../../shared/contract/index.ts'
 import type { LiveValue } from './liveValue.ts'
-import type { TransportStatus } from './wireStatus.ts'
+import type { TransportStatus } from './transportStatus.ts'
 
 export type DesktopClient = Client<DesktopContract>['desktop']
 

@@ -9,11 +9,11 @@ import type { TaskScope } from '../../shared/model/metrics.ts'
 import { mergeOperations } from './applyOperations.ts'
 import { syncCache } from './cacheSync.ts'
 import { createClusterStore, type ClusterStore } from './clusterStore.ts'
-import { createMetricsStore, type MetricsStore } from './figuresStore.ts'
+import { createMetricsStore, type MetricsStore } from './metricsStore.ts'
 import { followStream } from './followStream.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import { keys } from './queries.ts'
-import type { TransportStatus } from './wireStatus.ts'
+import type { TransportStatus } from './transportStatus.ts'
 
 export interface SavedConnection {
   readonly connection: Connection

@@ -16,7 +16,7 @@ import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from './CommandLine.tsx'
 import { ErrorNotice } from './ErrorNotice.tsx'
 import { StatusGlyph } from './StatusGlyph.tsx'
-import { useDialogAnchor } from './useSteadyDialog.ts'
+import { useDialogAnchor } from './useDialogAnchor.ts'
 import classes from './ConfirmDialog.module.css'
 
 export interface ConfirmFormProps {

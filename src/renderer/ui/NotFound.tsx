@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link, Navigate } from 'react-router'
-import type { TargetKind } from '../../shared/actions/describe.ts'
+import type { TargetKind } from '../../shared/actions/describeAction.ts'
 import { useConnectionId, useOperations } from '../api/cluster.ts'
 import { EmptyState } from './EmptyState.tsx'
 

@@ -3,7 +3,7 @@ import { Autocomplete, Button, TextInput, type TextInputProps } from '@mantine/c
 import { useMutation } from '@tanstack/react-query'
 import { useDesktop, type DesktopClient } from '../api/desktop.ts'
 import { errorData } from '../api/followStream.ts'
-import { useActiveHost } from '../api/shownHost.ts'
+import { useActiveHost } from '../api/activeHost.ts'
 
 export interface PathInputProps extends Pick<TextInputProps, 'description' | 'error' | 'placeholder'> {
   readonly kind: 'file' | 'folder'

@@ -1,6 +1,6 @@
 // A stacked bar of task phases, used if there are too many tasks for a honeycomb.
 import { phaseOrder, phaseSummary, type PhaseCounts } from './phases.ts'
-import classes from './Comb.module.css'
+import classes from './Honeycomb.module.css'
 
 export interface PhaseBarProps {
   readonly counts: PhaseCounts

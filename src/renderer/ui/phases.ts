@@ -1,6 +1,6 @@
 // Counts and summarizes tasks by phase, for legends, bars and screen readers.
 import type { Task, TaskPhase } from '../../shared/model/task.ts'
-import { memoize } from '../../shared/util/remembered.ts'
+import { memoize } from '../../shared/util/memoize.ts'
 import { phaseLabels } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>

@@ -2,7 +2,7 @@
 // declares its requirement (`contract/define.ts`), and `rpc/dispatch.ts` checks it for pages and scripts alike.
 import { z } from 'zod'
 import { AppError } from '../errors.ts'
-import type { OwnStacks } from './stackParts.ts'
+import type { OwnStacks } from './stackScope.ts'
 
 /** Each role includes the permissions of the roles before it. */
 export const role = z.enum(['viewer', 'operator', 'admin'])

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { describeAction, labelsFor } from './describe.ts'
+import { describeAction, labelsFor } from './describeAction.ts'
 
 /** Adds the cluster to the always-on host, and hands its rules over. */
 export const moveToHost = describeAction(

@@ -8,7 +8,7 @@ import { containerPath, replicaCount, serviceName } from '../model/serviceSpec.t
 import { proxyDraft, proxyNetwork } from '../apps/proxyService.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { registryStack } from '../apps/swarmRegistry.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 import { createNetwork } from './networks.ts'
 import { createService } from './services.ts'
 import { volumeName } from './storage.ts'

@@ -1,7 +1,7 @@
 // Actions that create, test and restore volume and database backups.
 import { z } from 'zod'
 import { dataSource, retentionPolicy } from '../model/backup.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { volumeName } from './storage.ts'
 
 const onVolume = labelsFor('volume')

@@ -5,7 +5,7 @@ import { passwordAs, defaultDatabaseName } from '../databases/databaseRecord.ts'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { volumeName } from './storage.ts'
 
 const onService = labelsFor('service')

@@ -1,8 +1,8 @@
 // Runs a command in the running containers of a service.
 import { z } from 'zod'
 import { shellLine } from '../text/shellQuote.ts'
-import { toStackResources } from '../access/stackParts.ts'
-import { describeAction, labelsFor, reference } from './describe.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { describeAction, labelsFor, reference } from './describeAction.ts'
 
 export const DEFAULT_EXEC_TIMEOUT_SECONDS = 600
 export const MAX_EXEC_TIMEOUT_SECONDS = 86_400

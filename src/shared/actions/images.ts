@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { describeAction, labelsFor } from './describe.ts'
+import { describeAction, labelsFor } from './describeAction.ts'
 
 /** The user must type this to include volumes in a prune. */
 export const volumesConfirmation = 'volumes'

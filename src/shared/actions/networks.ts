@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { toStackResources } from '../access/stackParts.ts'
-import { describeAction, labelsFor, reference } from './describe.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { describeAction, labelsFor, reference } from './describeAction.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
 
 const onNetwork = labelsFor('network')

@@ -5,7 +5,7 @@ import { availability, type SwarmNode } from '../model/node.ts'
 import { labels } from '../model/serviceSpec.ts'
 import { defaultVerifyImage } from '../model/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
 const onNode = labelsFor('node')
 const role = z.enum(['manager', 'worker'])

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { previewSettings } from '../model/appPreview.ts'
 import { appName, maskValues } from './apps.ts'
-import { describeAction, labelsFor } from './describe.ts'
+import { describeAction, labelsFor } from './describeAction.ts'
 
 const onService = labelsFor('service')
 

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { toStackResources, stackLabel } from '../access/stackParts.ts'
-import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { toStackResources, stackLabel } from '../access/stackScope.ts'
+import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
 
 /** The contents of a secret or config. The backend creates `generated` values. `hidden` marks a masked value. */

@@ -5,8 +5,8 @@ import { imageReference, replicaCount, serviceDraft } from '../model/serviceSpec
 import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
-import { toStackResources, stackLabel } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { toStackResources, stackLabel } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
 const onService = labelsFor('service')
 

@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { toStackResources } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describe.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 
 const onStack = labelsFor('stack')
 const onProject = labelsFor('project')

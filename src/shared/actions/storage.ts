@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { containerPath, labels } from '../model/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { maskOptions } from '../storage/volumeOptions.ts'
-import { toStackResources } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describe.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 
 /** Docker's rules for volume names. */
 export const volumeName = z

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { toStackResources } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
 export const replaceTask = describeAction(
   z.object({

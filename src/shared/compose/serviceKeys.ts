@@ -27,7 +27,7 @@ import {
   objectReferences,
   ports,
   ulimits,
-} from './useKeys.ts'
+} from './nestedServiceKeys.ts'
 
 const build = either(
   text,

@@ -7,7 +7,7 @@ import { auditEntry, auditEntryResources } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { toStackResources } from '../access/stackParts.ts'
+import { toStackResources } from '../access/stackScope.ts'
 
 const operationFor = (full: Operation, access: Access): Operation =>
   mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)

@@ -13,7 +13,7 @@ import {
 } from '../model/alert.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { toStackResources } from '../access/stackParts.ts'
+import { toStackResources } from '../access/stackScope.ts'
 
 export const alertsContract = {
   /** A cluster's open and recently resolved alerts, newest first. Emits on every change. */

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { query } from './define.ts'
-import { stackIndependent } from './forStacks.ts'
+import { stackIndependent } from './stackRules.ts'
 
 export const appContract = {
   info: query(

@@ -1,6 +1,6 @@
 // Rules that run actions automatically. Only one Swarmdeck process runs them at a time.
 import { z } from 'zod'
-import { reference } from '../actions/describe.ts'
+import { reference } from '../actions/describeAction.ts'
 import {
   automationDraft,
   automationRule,
@@ -18,9 +18,9 @@ import { highestRole, type Access } from '../access/access.ts'
 import { getRequiredAccess, getAffectedResources, withoutSecrets } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream, type Needs } from './define.ts'
-import { scopedById, scopedByField, stackIndependent } from './forStacks.ts'
+import { scopedById, scopedByField, stackIndependent } from './stackRules.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { toStackResources } from '../access/stackParts.ts'
+import { toStackResources } from '../access/stackScope.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const ruleAccess: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }

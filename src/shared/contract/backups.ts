@@ -1,9 +1,9 @@
 // Volume and database backups, and their destinations. Actions create, test, restore and remove backups.
 import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
-import { reference } from '../actions/describe.ts'
+import { reference } from '../actions/describeAction.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
-import { backupOverview, destinationState, newestBackup } from '../model/backupReading.ts'
+import { backupOverview, destinationState, newestBackup } from '../model/backupOverview.ts'
 import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'

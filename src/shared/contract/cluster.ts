@@ -4,7 +4,7 @@ import { clusterChange, clusterHealth, clusterInfo, clusterStatistics, swarmEven
 import { singlePoint } from '../model/failure.ts'
 import { network } from '../model/network.ts'
 import { query, stream } from './define.ts'
-import { scopedByHandler, stackIndependent } from './forStacks.ts'
+import { scopedByHandler, stackIndependent } from './stackRules.ts'
 
 export const onConnection = z.object({ connectionId: z.string().min(1) })
 

@@ -14,7 +14,7 @@ import {
   SUDO_HOP,
 } from '../model/connection.ts'
 import { command, query, stream, type Needs } from './define.ts'
-import { scopedByHandler, stackIndependent } from './forStacks.ts'
+import { scopedByHandler, stackIndependent } from './stackRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const connectionAccess: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }

@@ -1,7 +1,7 @@
 // Building blocks for contracts. A method is a query (reads), a command (writes) or a stream (many responses).
 import type { z } from 'zod'
 import type { Access, FindRequirement, AccessRequirement } from '../access/access.ts'
-import type { OwnStacks, StackResources } from '../access/stackParts.ts'
+import type { OwnStacks, StackResources } from '../access/stackScope.ts'
 
 type Schema = z.ZodType
 

@@ -4,8 +4,8 @@ import { canSeeCluster } from '../access/access.ts'
 import { portForward } from '../model/portForward.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { scopedById, scopedByField } from './forStacks.ts'
-import { serviceOfTask } from '../access/stackParts.ts'
+import { scopedById, scopedByField } from './stackRules.ts'
+import { serviceOfTask } from '../access/stackScope.ts'
 
 const port = z.number().int().min(1).max(65_535)
 const onTask = onConnection.extend({ task: z.string().min(1) })

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { logItem } from '../model/logLine.ts'
 import { onConnection } from './cluster.ts'
 import { stream } from './define.ts'
-import { toStackResources, type StackResources } from '../access/stackParts.ts'
+import { toStackResources, type StackResources } from '../access/stackScope.ts'
 
 const logTarget = z.discriminatedUnion('kind', [
   /** A node's logs are those of all service tasks on it. */

@@ -9,7 +9,7 @@ import {
 } from '../model/metrics.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { toStackResources, type OwnStacks } from '../access/stackParts.ts'
+import { toStackResources, type OwnStacks } from '../access/stackScope.ts'
 
 /** Node metrics are removed because they cover all stacks. */
 function filterMetrics(

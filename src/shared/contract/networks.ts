@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './define.ts'
-import { scopedByField } from './forStacks.ts'
-import { toStackResources, serviceOfTask } from '../access/stackParts.ts'
+import { scopedByField } from './stackRules.ts'
+import { toStackResources, serviceOfTask } from '../access/stackScope.ts'
 
 export const networksContract = {
   /** By ID or name. Includes the containers on every connected node. Errors: `engine.notFound`. */

@@ -8,7 +8,7 @@ import { endpoint, sshHop } from '../model/connection.ts'
 import { everyMinutes, networkState } from '../model/networkTest.ts'
 import { nodeDisk, nodeLink, nodeMachine } from '../model/nodeLink.ts'
 import { command, query, stream } from './define.ts'
-import { stackIndependent } from './forStacks.ts'
+import { stackIndependent } from './stackRules.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
 /** These methods use this account's SSH keys, which are not limited to one cluster. */

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { ownedRule, person, personDraft } from '../model/person.ts'
 import { command, query } from './define.ts'
-import { stackIndependent } from './forStacks.ts'
+import { stackIndependent } from './stackRules.ts'
 
 export const peopleContract = {
   /** Sorted by name. Callers see only themselves unless they are an admin of all clusters. */

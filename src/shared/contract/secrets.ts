@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { swarmObject } from '../model/swarmObject.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { scopedByField, filterObjects, filterObjectUsers } from './forStacks.ts'
+import { scopedByField, filterObjects, filterObjectUsers } from './stackRules.ts'
 
 export const secretsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),

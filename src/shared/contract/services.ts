@@ -4,7 +4,7 @@ import { service } from '../model/service.ts'
 import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { scopedByField, filterByStack } from './forStacks.ts'
+import { scopedByField, filterByStack } from './stackRules.ts'
 
 const byReference = onConnection.extend({ service: z.string().min(1) })
 

@@ -4,7 +4,7 @@ import { rejectMultilineSudoPassword, SUDO_HOP } from '../model/connection.ts'
 import { operation } from '../model/operation.ts'
 import { setup, setupChoices, setupSummary } from '../model/setup.ts'
 import { command, query, stream } from './define.ts'
-import { stackIndependent } from './forStacks.ts'
+import { stackIndependent } from './stackRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 /** Setup can reach any server with this account's SSH keys. */

@@ -20,8 +20,8 @@ import {
 } from '../model/stack.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
-import { scopedByField, stackIndependent, filterByStack } from './forStacks.ts'
-import { toStackResources } from '../access/stackParts.ts'
+import { scopedByField, stackIndependent, filterByStack } from './stackRules.ts'
+import { toStackResources } from '../access/stackScope.ts'
 
 export const stackSummary = z.object({
   name: z.string(),

@@ -4,7 +4,7 @@ import { containerFolder, MAX_UPLOAD_FILES } from '../model/containerFile.ts'
 import { containerProcess } from '../model/process.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { scopedByField, stackIndependent } from './forStacks.ts'
+import { scopedByField, stackIndependent } from './stackRules.ts'
 
 /** `task` is a task ID. */
 const onTask = onConnection.extend({ task: z.string().min(1) })

@@ -10,7 +10,7 @@ import {
 } from '../model/template.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
-import { scopedByField, stackIndependent } from './forStacks.ts'
+import { scopedByField, stackIndependent } from './stackRules.ts'
 
 export const templatesContract = {
   list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalog) }), {

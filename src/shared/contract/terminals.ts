@@ -10,8 +10,8 @@ import {
 } from '../model/terminal.ts'
 import { onConnection } from './cluster.ts'
 import { command, stream, type Needs } from './define.ts'
-import { scopedById } from './forStacks.ts'
-import { toStackResources, serviceOfTask, type StackResources } from '../access/stackParts.ts'
+import { scopedById } from './stackRules.ts'
+import { toStackResources, serviceOfTask, type StackResources } from '../access/stackScope.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const terminalAccess: Needs<typeof byId> & { readonly stacks: ReturnType<typeof scopedById> } = {

@@ -5,8 +5,8 @@ import { exportList, mountedShare, share, sharePassword, shareProfile, shareTest
 import { failedMount, volumeInventory, type VolumeInventory } from '../model/volume.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { scopedByField } from './forStacks.ts'
-import { isIn, canUseResource, ownersOf, toStackResources, type OwnStacks } from '../access/stackParts.ts'
+import { scopedByField } from './stackRules.ts'
+import { isIn, canUseResource, ownersOf, toStackResources, type OwnStacks } from '../access/stackScope.ts'
 
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 

@@ -1,6 +1,6 @@
 // Alert rules, notification channels and alerts.
 import { z } from 'zod'
-import { toStackResources, type StackResource, type StackResources } from '../access/stackParts.ts'
+import { toStackResources, type StackResource, type StackResources } from '../access/stackScope.ts'
 import { healthReason } from './cluster.ts'
 
 /** The `connectionId` of alerts about Swarmdeck itself. They are sent once, and listed with every cluster. */

@@ -1,6 +1,6 @@
 // The audit log records who did what in Swarmdeck, with the command and the outcome. It contains no secrets.
 import { z } from 'zod'
-import { toStackResources, serviceOfTask, type StackResources } from '../access/stackParts.ts'
+import { toStackResources, serviceOfTask, type StackResources } from '../access/stackScope.ts'
 
 export const auditEntry = z.object({
   id: z.number().int(),

@@ -1,7 +1,7 @@
 // Automation rules, their triggers and their run history.
 import { z } from 'zod'
 import { action, getAffectedResources } from '../actions/index.ts'
-import type { StackResources } from '../access/stackParts.ts'
+import type { StackResources } from '../access/stackScope.ts'
 import { commandResult } from './operation.ts'
 
 export const schedule = z.object({

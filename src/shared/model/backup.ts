@@ -1,6 +1,6 @@
 // Backups of volumes and databases, stored off the node.
 import { z } from 'zod'
-import { reference } from '../actions/describe.ts'
+import { reference } from '../actions/describeAction.ts'
 
 /** Databases are dumped with their own tools, and volumes are copied as files. `mysql` includes MariaDB. */
 export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis'])

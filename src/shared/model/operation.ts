@@ -1,6 +1,6 @@
 // Action previews, and the progress of running operations.
 import { z } from 'zod'
-import { targetKind } from '../actions/describe.ts'
+import { targetKind } from '../actions/describeAction.ts'
 import { action } from '../actions/index.ts'
 import { appErrorData } from '../errors.ts'
 import { dataRisk } from './dataRisk.ts'

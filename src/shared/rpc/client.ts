@@ -7,7 +7,7 @@ import { buildTypedClient } from './dispatch.ts'
 import { initialCredit } from './flowControl.ts'
 import { decodeServerFrame, encodeFrame } from './frames.ts'
 import { openSubscription, type Receiver } from './subscription.ts'
-import type { RpcTransport } from './wire.ts'
+import type { RpcTransport } from './transport.ts'
 
 /**
  * Creates a typed client for a contract. A stream opens on its first `next()`, and is canceled by `return()`

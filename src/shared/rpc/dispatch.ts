@@ -4,9 +4,9 @@ import { assertAccess } from '../access/access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { allStacksRequiredMessage } from '../access/stackParts.ts'
+import { allStacksRequiredMessage } from '../access/stackScope.ts'
 import { abortable } from './flowControl.ts'
-import { stripResponse, stripResponseInBatches } from './strip.ts'
+import { stripResponse, stripResponseInBatches } from './stripResponse.ts'
 
 /** Its input and output are validated at run time against the method's schemas. */
 type UntypedHandler = (input: unknown, context: HandlerContext) => unknown

@@ -5,7 +5,7 @@ import { AppError } from '../errors.ts'
 import { asAppError, callMethod, findMethod, openStream } from './dispatch.ts'
 import { Credit, deliver } from './flowControl.ts'
 import { decodeClientFrame, encodeFrame, type ClientFrame } from './frames.ts'
-import type { RpcTransport } from './wire.ts'
+import type { RpcTransport } from './transport.ts'
 
 export interface ServeOptions {
   /** Called with the cause of every `internal` error, which the caller never sees. */

@@ -1,4 +1,4 @@
-import { mountFlag, publishFlag } from './flagWords.ts'
+import { mountFlag, publishFlag } from './flagValues.ts'
 import { getPath } from '../util/json.ts'
 import type { ServiceDraft } from '../model/serviceSpec.ts'
 import { settingFlags, singleFlag } from './settingFlags.ts'

@@ -1,5 +1,5 @@
 // The flags of `docker service update` for a changed setting.
-import { mountFlag, publishFlag } from './flagWords.ts'
+import { mountFlag, publishFlag } from './flagValues.ts'
 import { listOf, textOf } from '../util/json.ts'
 import type { FileSetting, ServiceChange } from '../model/serviceChange.ts'
 import { isSameValue } from './serviceSettings.ts'

@@ -1,6 +1,6 @@
 // The value types of service settings: how each is validated, parsed and formatted.
 import { z } from 'zod'
-import { cpuFlag, memoryFlag } from './flagWords.ts'
+import { cpuFlag, memoryFlag } from './flagValues.ts'
 import { listOf, numberOf, textOf } from '../util/json.ts'
 import { shellLine, shlexJoin } from '../text/shellQuote.ts'
 import { shellWords } from '../text/shellWords.ts'

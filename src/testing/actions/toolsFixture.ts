@@ -1,5 +1,5 @@
 // Action tools for tests. By default, they connect to nothing and store nothing.
-import { PendingPlans } from '../../main/features/stacks/heldPlans.ts'
+import { PendingPlans } from '../../main/features/stacks/pendingPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
 import { stackFileTools } from '../../main/features/stacks/stackFile.ts'
 import type { AlwaysOnTools } from '../../main/features/alwaysOn/tools.ts'

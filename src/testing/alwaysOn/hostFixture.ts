@@ -12,8 +12,8 @@ import { localClient } from '../../shared/rpc/localClient.ts'
 import { keychain, testApp } from '../appFixture.ts'
 import type { AppDeps } from '../../main/core/deps.ts'
 import { Clusters } from '../../main/core/state/clusters.ts'
-import type { RemoteHost } from '../../main/features/alwaysOn/farHost.ts'
-import { HostConnection } from '../../main/features/alwaysOn/hostLink.ts'
+import type { RemoteHost } from '../../main/features/alwaysOn/remoteHost.ts'
+import { HostConnection } from '../../main/features/alwaysOn/hostConnection.ts'
 
 export const fakeHost = (client: Client): RemoteHost => ({
   name: 'server',

@@ -8,7 +8,7 @@ import type { Operation } from '../../shared/model/operation.ts'
 import { sampleOperation } from '../shared/samples.ts'
 import { openStore } from '../../main/core/store/store.ts'
 import { Automation } from '../../main/features/automation/automation.ts'
-import { createRuleStore } from '../../main/features/automation/automationBook.ts'
+import { createRuleStore } from '../../main/features/automation/ruleStore.ts'
 import type { AutomationDeps } from '../../main/features/automation/deps.ts'
 
 export const testCaller = { via: 'browser', user: 'ada' } as const

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from '../lab/eventually.ts'
 import { guardScript, jobScript, type Job } from '../../main/features/cluster/raftState/jobScript.ts'
-import { findEngine, processFunctions } from '../../main/features/cluster/raftState/lookScript.ts'
-import { parseJobStatus, statusScript, type JobStatus } from '../../main/features/cluster/raftState/workplace.ts'
+import { findEngine, processFunctions } from '../../main/features/cluster/raftState/inspectScript.ts'
+import { parseJobStatus, statusScript, type JobStatus } from '../../main/features/cluster/raftState/workDir.ts'
 
 /** The installed shells, for `describe.each`. They differ in signal handling and job control. */
 export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]

@@ -16,7 +16,7 @@ import { emptyClusterState, type ClusterState } from '../../main/core/state/clus
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../engine/fakeEngine.ts'
 import { connected, sampleInfo, sampleNode } from '../state/samples.ts'
 import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
-import type { CurrentRoute } from '../../main/core/nodeLinks/nodeWays.ts'
+import type { CurrentRoute } from '../../main/core/nodeLinks/nodeRoutes.ts'
 
 export const never = new AbortController().signal
 /** The connection ID. */

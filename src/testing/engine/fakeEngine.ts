@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import Dockerode from 'dockerode'
-import { DockerApiError } from '../../demo/refusal.ts'
+import { DockerApiError } from '../../demo/dockerApiError.ts'
 import type { Engine } from '../../main/core/docker/engine.ts'
-import { tryParseJson } from '../../main/core/platform/jsonOf.ts'
+import { tryParseJson } from '../../main/core/platform/tryParseJson.ts'
 import { toSocketPath } from '../../shared/text/localPath.ts'
 
 export interface FakeRequest {

@@ -7,9 +7,9 @@ import type { Finding, MachineCheck, ReachProbe, Remedy } from '../../shared/mod
 import type { Host } from '../../main/core/hosts/host.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
-import { createProbes } from '../../main/features/setup/probe/makeProbes.ts'
+import { createProbes } from '../../main/features/setup/probe/createProbes.ts'
 import type { InspectionResult } from '../../main/features/setup/probe/probes.ts'
-import type { ProbeServer } from '../../main/features/nodes/network/reachAll.ts'
+import type { ProbeServer } from '../../main/features/nodes/network/probeServers.ts'
 
 const neverAborted = new AbortController().signal
 

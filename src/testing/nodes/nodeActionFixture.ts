@@ -2,7 +2,7 @@
 import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
-import type { AcceptedAction, StepStatus } from '../../main/core/actions/accepted.ts'
+import type { AcceptedAction, StepStatus } from '../../main/core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../main/core/actions/tools.ts'
 import { runAction } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'

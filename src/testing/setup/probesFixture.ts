@@ -7,7 +7,7 @@ import {
 } from '../shared/setupSamples.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import type { Probes } from '../../main/features/setup/probe/probes.ts'
-import type { ProbeServer } from '../../main/features/nodes/network/reachAll.ts'
+import type { ProbeServer } from '../../main/features/nodes/network/probeServers.ts'
 
 /** A healthy server that has Docker and is not in a swarm. */
 export const healthyFacts = (

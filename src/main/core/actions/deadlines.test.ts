@@ -4,7 +4,7 @@ import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import { getDrainStatus } from './followDrain.ts'
 import { getRemovalStatus } from './followRemoval.ts'
-import type { FollowStatus } from './sighting.ts'
+import type { FollowStatus } from './follower.ts'
 import { retryRequest, runToEnd, watch } from './steps.ts'
 
 const MINUTE_MS = 60_000

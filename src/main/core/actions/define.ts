@@ -2,7 +2,7 @@
 import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { AcceptedAction } from './accepted.ts'
+import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionTools } from './tools.ts'
 
 export interface ActionContext<Tools = ActionTools> {

@@ -6,7 +6,7 @@ import { getDrainStatus, followDrain } from './followDrain.ts'
 import { getRemovalStatus } from './followRemoval.ts'
 import { follow } from './follow.ts'
 import { merge, operationChanges } from '../../features/operations/operationChanges.ts'
-import type { FollowStatus } from './sighting.ts'
+import type { FollowStatus } from './follower.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)

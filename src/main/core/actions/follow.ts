@@ -1,14 +1,14 @@
 // Polls an accepted action once a second until it finishes, and waits out lost connections.
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { FollowPlan } from './accepted.ts'
+import type { FollowPlan } from './acceptedAction.ts'
 import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './deadlines.ts'
 import { followCaRotation } from './followCaRotation.ts'
 import { followDrain } from './followDrain.ts'
 import { followRemoval } from './followRemoval.ts'
 import { followRole } from './followRole.ts'
 import { followService } from './followService.ts'
-import { StallTimer, type Follower, type Nodes, type FollowStatus } from './sighting.ts'
+import { StallTimer, type Follower, type Nodes, type FollowStatus } from './follower.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 

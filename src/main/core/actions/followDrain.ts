@@ -8,7 +8,7 @@ import { getNode } from '../state/read/nodes.ts'
 import { listRawServices } from '../state/read/rawServices.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import { readTasks } from './readTasks.ts'
-import type { Follower, FollowStatus } from './sighting.ts'
+import type { Follower, FollowStatus } from './follower.ts'
 
 interface DrainSnapshot {
   readonly name: string

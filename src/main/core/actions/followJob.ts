@@ -10,8 +10,8 @@ import { openLog } from '../logs/openLog.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from './deadlines.ts'
 import type { ServiceSnapshot } from './serviceConvergence.ts'
-import { StallTimer, type FollowStatus } from './sighting.ts'
-import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './troubleInWords.ts'
+import { StallTimer, type FollowStatus } from './follower.ts'
+import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
 /** After a failure, Docker has this long to create another task. */
 const ABANDONED_AFTER_MS = 15_000

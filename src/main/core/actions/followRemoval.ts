@@ -2,8 +2,8 @@
 import type { Task } from '../../../shared/model/task.ts'
 import { TASK_STOP_TIMEOUT_MS } from './deadlines.ts'
 import { readTasks } from './readTasks.ts'
-import type { Follower, FollowStatus } from './sighting.ts'
-import { onNodes } from './troubleInWords.ts'
+import type { Follower, FollowStatus } from './follower.ts'
+import { onNodes } from './taskProblems.ts'
 
 /** Filters GET /tasks by name prefix, because Docker cannot filter by a service that no longer exists. */
 export function followRemoval(serviceId: string, name: string): Follower {

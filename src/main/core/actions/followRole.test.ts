@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { followRole } from './followRole.ts'
-import type { FollowStatus } from './sighting.ts'
+import type { FollowStatus } from './follower.ts'
 
 const never = new AbortController().signal
 let fake: FakeEngine | undefined

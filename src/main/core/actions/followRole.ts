@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { getNode } from '../state/read/nodes.ts'
-import type { Follower, FollowStatus } from './sighting.ts'
+import type { Follower, FollowStatus } from './follower.ts'
 
 type Role = SwarmNode['role']
 

@@ -11,7 +11,7 @@ import { listRawServices } from '../state/read/rawServices.ts'
 import { JobRun, readJobOutput } from './followJob.ts'
 import { readTasks } from './readTasks.ts'
 import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
-import type { Follower, Nodes } from './sighting.ts'
+import type { Follower, Nodes } from './follower.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */

@@ -1,8 +1,8 @@
 // Reads the tasks that an operation follows. Always uses a filter, never the full task list.
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/ask.ts'
-import { parseList } from '../docker/fields.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { parseList } from '../docker/fieldSchemas.ts'
 import { normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'
 
 /** GET /tasks with these filters. @param keep for conditions that Docker has no filter for */

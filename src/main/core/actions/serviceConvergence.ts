@@ -5,11 +5,11 @@ import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { findCompletedTasks } from '../state/health/endedWell.ts'
+import { findCompletedTasks } from '../state/health/completedTasks.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from './deadlines.ts'
-import { StallTimer, type FollowStatus } from './sighting.ts'
-import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './troubleInWords.ts'
+import { StallTimer, type FollowStatus } from './follower.ts'
+import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
 /** The result of one poll: the service and the tasks of its current spec. */
 export interface ServiceSnapshot {

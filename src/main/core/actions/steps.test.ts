@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
-import type { StepStatus } from './accepted.ts'
+import type { StepStatus } from './acceptedAction.ts'
 import { retryRequest, runSteps, type Step } from './steps.ts'
 
 beforeEach(() => void vi.useFakeTimers())

@@ -7,7 +7,7 @@ import type { RegistryAuthConfig, RegistryAuthProvider } from '../images/credent
 import type { ImageUses } from '../store/imageUses.ts'
 import type { ImageRegistry } from '../store/imageRegistry.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
-import type { AcceptedAction } from './accepted.ts'
+import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionContext, PreviewBody } from './define.ts'
 
 /**

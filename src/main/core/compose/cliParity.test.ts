@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
 import { corpusSource, outcomeOf } from '../../../testing/compose/corpus/corpusSource.ts'
-import { normalizeForCli, cliByApiVersion } from '../../../testing/compose/corpus/wireForm.ts'
+import { normalizeForCli, cliByApiVersion } from '../../../testing/compose/corpus/cliDifferences.ts'
 
 describe.each(folders)('the corpus %s', (folder) => {
   describe.each(corpusFiles(folder))('%s', (name) => {

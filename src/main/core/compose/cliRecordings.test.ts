@@ -12,8 +12,8 @@ import {
   releases,
 } from '../../../testing/compose/corpus/goldens.ts'
 import { record } from '../../../testing/compose/corpus/recording.ts'
-import { normalizeForCli } from '../../../testing/compose/corpus/wireForm.ts'
-import { rejectedFiles } from '../../../testing/compose/corpus/refusedFiles.ts'
+import { normalizeForCli } from '../../../testing/compose/corpus/cliDifferences.ts'
+import { rejectedFiles } from '../../../testing/compose/corpus/rejectedFiles.ts'
 import { outcomeOf, textSource } from '../../../testing/compose/corpus/corpusSource.ts'
 
 const clis = await Promise.all(

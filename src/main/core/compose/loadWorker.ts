@@ -1,7 +1,7 @@
 // The worker thread for loadInWorker.ts.
 import { parentPort } from 'node:worker_threads'
 import { loadStack } from './loadStack.ts'
-import type { LoadRequest } from './loadApart.ts'
+import type { LoadRequest } from './loadInWorker.ts'
 
 const port = parentPort
 if (port === null) throw new Error('This module must run in a worker thread.')

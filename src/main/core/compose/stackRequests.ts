@@ -2,13 +2,13 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProblem } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
-import { type ConvertContext, type ConvertProblem, type Json, scopedName } from './convert/converting.ts'
+import { type ConvertContext, type ConvertProblem, type Json, scopedName } from './convert/convertContext.ts'
 import { convertFileObjects } from './convert/fileObjects.ts'
 import { usedNetworks } from './convert/networks.ts'
 import { formatKeyPath } from './load/problems.ts'
 import { serviceSpec } from './convert/service.ts'
 
-export type { ConvertProblem, Json } from './convert/converting.ts'
+export type { ConvertProblem, Json } from './convert/convertContext.ts'
 
 export interface StackRequests {
   /** Bodies for POST /networks/create, for the stack's networks that are in use. `name` is the Docker name. */

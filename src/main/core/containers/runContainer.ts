@@ -6,10 +6,10 @@ import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/deadlines.ts'
 import { isTransientError } from '../actions/follow.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
-import { parseRecord, text } from '../docker/fields.ts'
+import { parseRecord, text } from '../docker/fieldSchemas.ts'
 import type { Host } from '../hosts/host.ts'
 import type { RegistryAuthProvider } from '../images/credentials.ts'
-import { removeContainer, createContainer } from './makeContainer.ts'
+import { removeContainer, createContainer } from './createContainer.ts'
 
 interface Job {
   /** Names the job in error messages. */

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { PromptUser, Attempt } from '../endpoints/linkDeps.ts'
 import { toAppError } from './toAppError.ts'
-import { lowerFirst } from '../../../shared/text/words.ts'
+import { lowerFirst } from '../../../shared/text/strings.ts'
 
 /** Slightly below the 10 s that a user should wait at most. */
 const ATTEMPT_TIMEOUT_MS = 9000

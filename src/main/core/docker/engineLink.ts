@@ -6,7 +6,7 @@ import { createDockerClient } from './dockerClient.ts'
 import type { Engine } from './engine.ts'
 import { LinkAgent } from './linkAgent.ts'
 import { negotiate, ping } from './negotiate.ts'
-import { retryOnce } from './onceMore.ts'
+import { retryOnce } from './retryOnce.ts'
 
 export interface EngineLink {
   readonly engine: Engine

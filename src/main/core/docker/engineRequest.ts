@@ -1,7 +1,7 @@
 // Sends Docker API requests for which dockerode's methods cannot pass the query, credentials or abort signal.
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { tryParseJson } from '../platform/jsonOf.ts'
-import { retryOnce } from './onceMore.ts'
+import { tryParseJson } from '../platform/tryParseJson.ts'
+import { retryOnce } from './retryOnce.ts'
 import { toSwarmError } from './swarmError.ts'
 import type { Engine } from './engine.ts'
 

@@ -7,7 +7,7 @@ import type { LinkVia } from '../../../shared/model/connection.ts'
 import { findProgram } from '../platform/processes.ts'
 import { createEngineLink, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { createSocketTracker } from './socketCount.ts'
+import { createSocketTracker } from './socketTracker.ts'
 
 /**
  * @param path for example /var/run/docker.sock or //./pipe/docker_engine

@@ -1,7 +1,7 @@
 // Converts Docker's init, join and leave errors (moby/swarmkit messages) to AppErrors. Docker may echo the token
 // or key, and callers may log the error, so all secrets are redacted.
 import { AppError } from '../../../shared/errors.ts'
-import { withoutSecrets } from './secretTexts.ts'
+import { withoutSecrets } from './redactSecrets.ts'
 import { getDockerMessage } from './engineRequest.ts'
 import { toSwarmError } from './swarmError.ts'
 

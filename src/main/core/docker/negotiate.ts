@@ -2,7 +2,7 @@
 import http from 'node:http'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { tryParseJson } from '../platform/jsonOf.ts'
+import { tryParseJson } from '../platform/tryParseJson.ts'
 
 /** Docker 20.10. Older versions do not support `GET /services?status=true`. */
 export const MIN_API_VERSION = '1.41'

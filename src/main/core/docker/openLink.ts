@@ -6,7 +6,7 @@ import type { EngineLink } from './engineLink.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openLocal } from './localLink.ts'
-import { openSsh } from './sshAgent.ts'
+import { openSsh } from './engineOverSsh.ts'
 import { SshLink } from './sshLink.ts'
 import { openTls } from './tlsLink.ts'
 

@@ -10,7 +10,7 @@ import { expandPath } from '../platform/paths.ts'
 import { bareHost, hostAndPort } from '../endpoints/endpoint.ts'
 import { createEngineLink, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { createSocketTracker } from './socketCount.ts'
+import { createSocketTracker } from './socketTracker.ts'
 
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 

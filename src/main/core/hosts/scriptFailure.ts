@@ -1,6 +1,6 @@
 // Builds the errors for scripts that failed or could not start.
 import { AppError } from '../../../shared/errors.ts'
-import type { ScriptOutput } from './afterMark.ts'
+import type { ScriptOutput } from './skipPreamble.ts'
 import { classifySudoError } from './sudoPassword.ts'
 
 export function createNotStartedError(login: string, asRoot: boolean, stdout: ScriptOutput, stderr: ScriptOutput): AppError {

@@ -10,9 +10,9 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openSshLink } from '../docker/openLink.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
-import { SharedResource } from './opening.ts'
-import { createShell } from './shellOver.ts'
-import { SshHostConnection } from './sshStanding.ts'
+import { SharedResource } from './sharedResource.ts'
+import { createShell } from './createShell.ts'
+import { SshHostConnection } from './sshHostConnection.ts'
 import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
 
 /** An idle connection is closed after this time and reopened on the next use. */

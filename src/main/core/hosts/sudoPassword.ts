@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { Semaphore } from '../jobs/slots.ts'
+import { Semaphore } from '../jobs/semaphore.ts'
 
 /** How long the password is withheld after sudo fails. */
 const COOLDOWN_MS = 60_000

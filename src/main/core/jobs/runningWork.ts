@@ -1,6 +1,6 @@
 // Tracks work that quitting would interrupt. Work that must clean up when canceled registers here, and shutdown waits for it.
 import { AppError } from '../../../shared/errors.ts'
-import { watchChanges } from './changesOf.ts'
+import { watchChanges } from './watchChanges.ts'
 
 export interface RunningWork {
   readonly title: string

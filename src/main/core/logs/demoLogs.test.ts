@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readLogs } from './logs.ts'
-import { searchHistory } from './searchPast.ts'
+import { searchHistory } from './searchHistory.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { FrameReader } from './frames.ts'
 import { LineReader, MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lines.ts'
-import { ReorderBuffer, splitReady } from './lineWindow.ts'
+import { ReorderBuffer, splitReady } from './reorderBuffer.ts'
 import { mergeByTime } from './mergeByTime.ts'
-import { simplifyManagerError } from './past.ts'
+import { simplifyManagerError } from './readHistory.ts'
 import { SeenLines } from './seenLines.ts'
-import { parseSince } from './sinceTime.ts'
-import { findLogDriverProblem } from './unreadable.ts'
+import { parseSince } from './parseSince.ts'
+import { findLogDriverProblem } from './logDrivers.ts'
 
 const details = (task: string): string =>
   `com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1,com.docker.swarm.task.id=${task}`

@@ -1,6 +1,6 @@
 // Manages the node connections of all clusters.
 import { isDeepStrictEqual } from 'node:util'
-import { watchChanges } from '../jobs/changesOf.ts'
+import { watchChanges } from '../jobs/watchChanges.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -8,9 +8,9 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import type { Store } from '../store/store.ts'
-import { ClusterNodeLinks } from './connectionLinks.ts'
+import { ClusterNodeLinks } from './clusterNodeLinks.ts'
 import type { KnownNode, NodeLinks, NodesSnapshot, FallbackManager } from './nodeLinks.ts'
-import type { CurrentRoute } from './nodeWays.ts'
+import type { CurrentRoute } from './nodeRoutes.ts'
 import { nodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
 
 export interface LinkedClusters {

@@ -4,8 +4,8 @@ import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
-import { requestJson } from '../docker/ask.ts'
-import { parseRecord, text } from '../docker/fields.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { parseRecord, text } from '../docker/fieldSchemas.ts'
 
 export interface NodeFacts {
   readonly latencyMs: number | null

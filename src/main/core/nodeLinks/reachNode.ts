@@ -4,7 +4,7 @@ import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { hostAddress } from '../hosts/address.ts'
 import { inspectNode, type NodeInspection } from './inspectNode.ts'
-import { getLoginKey, getRouteKey, type RouteCandidate } from './ways.ts'
+import { getLoginKey, getRouteKey, type RouteCandidate } from './routeCandidates.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export interface ReachedNode {

@@ -2,9 +2,9 @@
 import { z } from 'zod'
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { requestJson } from '../docker/ask.ts'
-import { readDiskUsage } from '../docker/diskUse.ts'
-import { list, parseRecord, text, numberOrZero } from '../docker/fields.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { readDiskUsage } from '../docker/diskUsage.ts'
+import { list, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
 import type { Host } from '../hosts/host.ts'
 import { toAppError } from '../docker/toAppError.ts'
 

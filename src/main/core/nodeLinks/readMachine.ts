@@ -6,8 +6,8 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host, Shell } from '../hosts/host.ts'
-import { requestJson } from '../docker/ask.ts'
-import { parseRecord, text } from '../docker/fields.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { parseRecord, text } from '../docker/fieldSchemas.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
 
 const count = z.number().int().nullish().catch(null)

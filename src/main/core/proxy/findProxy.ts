@@ -6,7 +6,7 @@ import { isTraefik, readProxySettings } from '../../../shared/apps/proxyService.
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/tools.ts'
 import type { Engine } from '../docker/engine.ts'
-import { execInContainer } from '../docker/execIn.ts'
+import { execInContainer } from '../docker/containerExec.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import { readService } from '../state/read/rawService.ts'
 import { parseProxyConfig, type Proxy } from './proxy.ts'

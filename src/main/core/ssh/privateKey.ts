@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import ssh2, { type ParsedKey } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
-import { lowerFirst } from '../../../shared/text/words.ts'
+import { lowerFirst } from '../../../shared/text/strings.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 /**

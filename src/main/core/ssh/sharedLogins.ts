@@ -1,7 +1,7 @@
 // Prompts the user only once per login. Other connections that need the same login reuse the session.
 import { AppError } from '../../../shared/errors.ts'
 import { hopName } from '../endpoints/endpoint.ts'
-import type { RouteHop } from './configuredWay.ts'
+import type { RouteHop } from './sshRoute.ts'
 import type { HostKey } from './hostKeys.ts'
 import type { PromptUser, Attempt } from '../endpoints/linkDeps.ts'
 import type { SshSession } from './sshSession.ts'

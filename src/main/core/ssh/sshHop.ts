@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream'
 import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
-import type { KnownAs } from './configuredWay.ts'
+import type { KnownAs } from './sshRoute.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
 import { type HostKey, parseHostKey, keyTypeOf, getHostKeyError, matchesPin, type HostKeyRecord } from './hostKeys.ts'
 import { cacheKeyObjects } from './packetKeys.ts'

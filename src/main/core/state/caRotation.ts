@@ -1,8 +1,8 @@
 // Reads the progress of a root CA rotation: which nodes have a certificate from the new CA.
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/ask.ts'
-import { flag, parseList, parseRecord, text, numberOrZero } from '../docker/fields.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { flag, parseList, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
 
 export interface CaRotation {
   readonly rotating: boolean

@@ -9,7 +9,7 @@ import {
   type FakeEngine,
 } from '../../../testing/engine/fakeEngine.ts'
 import { FakeLink } from '../../../testing/state/fakeLink.ts'
-import { summarizeCluster } from './health/glance.ts'
+import { summarizeCluster } from './health/clusterSummary.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }

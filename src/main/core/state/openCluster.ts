@@ -10,10 +10,10 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
-import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/glance.ts'
+import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/clusterSummary.ts'
 import { readClusterInfo } from './read/info.ts'
 import type { Exits } from './health/restarts.ts'
-import { SwarmConnection, type OtherManagers } from './swarmLink.ts'
+import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
 
 /** Stores a cluster's history for longer than Docker does. */
 export interface Recorder {

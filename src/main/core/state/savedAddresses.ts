@@ -1,6 +1,6 @@
 // The listen and advertise addresses that Docker saves in `swarm/docker-state.json`.
 import { z } from 'zod'
-import { tryParseJson } from '../platform/jsonOf.ts'
+import { tryParseJson } from '../platform/tryParseJson.ts'
 
 const saved = z.object({
   ListenAddr: z.string().catch(''),

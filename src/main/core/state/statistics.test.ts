@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sampleNetwork } from '../../../testing/shared/samples.ts'
 import { emptyClusterState } from './clusterState.ts'
-import { summarizeCluster } from './health/glance.ts'
+import { summarizeCluster } from './health/clusterSummary.ts'
 import {
   connected,
   sampleManager,

@@ -2,7 +2,7 @@
 import { isJob } from '../../../shared/model/service.ts'
 import type { ClusterStatistics } from '../../../shared/model/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
-import { memoize } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
 import { stackNames } from './stacks.ts'
 
 /** Jobs count toward the tasks, but not toward the replicas. */

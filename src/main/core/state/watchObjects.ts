@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../docker/engine.ts'
-import { WakeableTimer } from '../jobs/pulse.ts'
+import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { listObjects } from './read/swarmObjects.ts'
 import { pause } from '../../../shared/util/pause.ts'
 

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from '../jobs/periodicJob.ts'
 import { withStoreErrors } from './database.ts'
-import { hasInstanceExited, createInstanceId } from './program.ts'
+import { hasInstanceExited, createInstanceId } from './processInstance.ts'
 
 type HostKind = 'desktop' | 'browser'
 

@@ -3,10 +3,10 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { WakeableTimer } from '../../core/jobs/pulse.ts'
+import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
 import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
 import type { Recorder } from '../../core/state/openCluster.ts'
-import type { ActivityStore, ActivityFilter } from './activityBook.ts'
+import type { ActivityStore, ActivityFilter } from './activityStore.ts'
 import { recordCluster, type ContainerExit } from './recordCluster.ts'
 
 export interface ActivityDeps {

@@ -4,7 +4,7 @@ import { clusterTime } from '../../core/state/clusterState.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { readContainerExit } from '../tasks/index.ts'
 import { Activity } from './activity.ts'
-import { createActivityStore, type ActivityStore } from './activityBook.ts'
+import { createActivityStore, type ActivityStore } from './activityStore.ts'
 import { clusterHandlers } from './handlers.ts'
 
 export type { Activity } from './activity.ts'

@@ -10,7 +10,7 @@ import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' 
 import services from '../../../testing/data/engine/services.json' with { type: 'json' }
 import swarm from '../../../testing/data/engine/swarm.json' with { type: 'json' }
 import { openMemoryDatabase } from '../../core/store/database.ts'
-import { createActivityStore, type ActivityStore } from './activityBook.ts'
+import { createActivityStore, type ActivityStore } from './activityStore.ts'
 import { recordCluster, type ContainerExit } from './recordCluster.ts'
 
 const web = services.find((each) => each.Spec.Name === 'read_web')

@@ -10,8 +10,8 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { eventId } from '../../core/state/records/eventRecord.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { ActivityStore, NewExits } from './activityBook.ts'
-import { formatImageChange, describeNodeChanges, describeServiceChanges } from './changesInWords.ts'
+import type { ActivityStore, NewExits } from './activityStore.ts'
+import { formatImageChange, describeNodeChanges, describeServiceChanges } from './describeChanges.ts'
 
 export interface RecorderDeps {
   readonly store: ActivityStore

@@ -13,10 +13,10 @@ import { isOpenAndUnmuted, NO_CLUSTER } from '../../../shared/model/alert.ts'
 import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { WakeWatch } from '../../core/jobs/wakeWatch.ts'
-import type { AlertStore } from './alertBook.ts'
+import type { AlertStore } from './alertStore.ts'
 import { FAILURE_ALERT_DURATION_MS } from './failures.ts'
 import { buildDesktopNotification, type AlertNotification } from './message.ts'
-import { missingAddressError, isStillGrouping, Notifier, type ClusterAlerts } from './messenger.ts'
+import { missingAddressError, isStillGrouping, Notifier, type ClusterAlerts } from './notifier.ts'
 import {
   evaluateRules,
   evaluateSelfRules,
@@ -24,9 +24,9 @@ import {
   type Evaluation,
   type ClusterSnapshot,
   type SelfChecks,
-} from './observe.ts'
+} from './evaluateRules.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { pollChanges } from '../../core/jobs/changesOf.ts'
+import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
 export interface AlertsDeps {

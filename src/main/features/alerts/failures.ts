@@ -4,7 +4,7 @@ import { newCommitOf } from '../../../shared/apps/appRecord.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
 import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
-import type { StackResources } from '../../../shared/access/stackParts.ts'
+import type { StackResources } from '../../../shared/access/stackScope.ts'
 
 export interface Failure {
   /** A key that is the same for repeated failures of one target. */

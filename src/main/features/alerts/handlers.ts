@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ChannelDraft } from '../../../shared/model/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
-import { upsertRule, type AlertStore } from './alertBook.ts'
+import { upsertRule, type AlertStore } from './alertStore.ts'
 import { previewRule, type PreviewDeps } from './preview.ts'
 import type { Metrics } from '../metrics/index.ts'
 

@@ -1,8 +1,8 @@
 // Estimates how often a rule would have fired: from recorded metrics for metric rules, otherwise from past alerts.
 import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/model/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
-import type { AlertStore } from './alertBook.ts'
-import { isInRuleScope, subjectsOf, topicOf, createUsageLookup, type ClusterSnapshot } from './observe.ts'
+import type { AlertStore } from './alertStore.ts'
+import { isInRuleScope, subjectsOf, topicOf, createUsageLookup, type ClusterSnapshot } from './evaluateRules.ts'
 
 type History = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk'>
 type MetricRule = AlertRule & { readonly when: { readonly kind: 'figure' } }

@@ -1,12 +1,12 @@
 // The move to the always-on host as an action, and the resumption of a move that was interrupted.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import { runSteps } from '../../core/actions/steps.ts'
-import type { HostConnection } from './hostLink.ts'
+import type { HostConnection } from './hostConnection.ts'
 import { moveStep, prepareMove, type Move, type MoveDeps } from './move.ts'
 import type { AlwaysOnTools } from './tools.ts'
 

@@ -9,9 +9,9 @@ import type { MovedRule } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationRule, AutomationState } from '../../../shared/model/automation.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { Failure } from '../alerts/index.ts'
-import { isInterruption, withDeadline, type RemoteHost } from './farHost.ts'
+import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
-import type { HostConnection } from './hostLink.ts'
+import type { HostConnection } from './hostConnection.ts'
 import { digestUrl } from './moveAlerts.ts'
 
 export interface RuleTransfer {

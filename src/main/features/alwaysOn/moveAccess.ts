@@ -1,6 +1,6 @@
 // Gives the always-on host access to a cluster and its backup destinations: endpoints, host keys and authorized keys.
 import { z } from 'zod'
-import { resolveSshRoute, type RouteHop } from '../../core/ssh/configuredWay.ts'
+import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import { parseHostKey, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupLocation } from '../../../shared/model/backupDestination.ts'
@@ -11,7 +11,7 @@ import type { Core } from '../../core/core.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import type { RemoteHost } from './farHost.ts'
+import type { RemoteHost } from './remoteHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
 import type { StackDeps } from './moveStacks.ts'
 

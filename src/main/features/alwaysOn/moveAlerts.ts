@@ -9,7 +9,7 @@ import type { AutomationState } from '../../../shared/model/automation.ts'
 import { defaultAlertRules } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import { owners } from '../../core/store/secrets.ts'
-import type { RemoteHost } from './farHost.ts'
+import type { RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
 import { isLoopbackUrl } from './matchDestinations.ts'
 

@@ -1,10 +1,10 @@
 // Decides what moves to the always-on host and what stays. Changes nothing.
 import { addressOf } from '../../core/endpoints/endpoint.ts'
-import { resolveSshRoute, type RouteHop } from '../../core/ssh/configuredWay.ts'
+import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import type { RemoteHost } from './farHost.ts'
+import type { RemoteHost } from './remoteHost.ts'
 import { readRules } from './handover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
 import { planAlerts, type AlertDeps, type AlertPlan } from './moveAlerts.ts'

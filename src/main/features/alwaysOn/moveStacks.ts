@@ -14,7 +14,7 @@ import type { Core } from '../../core/core.ts'
 import { exportRevision, type StoredRevision, type StackStores } from '../stacks/index.ts'
 import { gitServerOf, isLocalRepository, redactUrl } from '../../core/git/gitAddress.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { isInterruption, type RemoteHost } from './farHost.ts'
+import { isInterruption, type RemoteHost } from './remoteHost.ts'
 
 export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'keptLogin'> {
   readonly stacks: StackStores

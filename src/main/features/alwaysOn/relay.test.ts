@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { createMemoryTransportPair } from '../../../testing/shared/memoryWire.ts'
+import { createMemoryTransportPair } from '../../../testing/shared/memoryTransport.ts'
 import { Relay } from './relay.ts'
 
 async function startRelay() {

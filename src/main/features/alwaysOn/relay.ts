@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { RelayMessage } from '../../../shared/model/alwaysOn.ts'
-import type { RpcTransport } from '../../../shared/rpc/wire.ts'
-import { watchChanges } from '../../core/jobs/changesOf.ts'
+import type { RpcTransport } from '../../../shared/rpc/transport.ts'
+import { watchChanges } from '../../core/jobs/watchChanges.ts'
 
 export class Relay {
   readonly #transports = new Map<string, RpcTransport>()

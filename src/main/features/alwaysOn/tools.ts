@@ -1,6 +1,6 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 export interface AlwaysOnTools extends ActionTools {

@@ -6,7 +6,7 @@ import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import type { SelfCheck } from '../alerts/index.ts'
 import { storedDocument } from '../../core/store/database.ts'
-import { readStatus, type HostConnection } from './hostLink.ts'
+import { readStatus, type HostConnection } from './hostConnection.ts'
 
 const CHECK_INTERVAL_MS = 30_000
 /** Servers lock an account after a few refused logins. */

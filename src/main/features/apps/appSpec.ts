@@ -11,7 +11,7 @@ import { draftToSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
 import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { healthCheckOf, type HealthCheck } from './healthCheck.ts'
-import type { ImageCapabilities } from './imageMeans.ts'
+import type { ImageCapabilities } from './imageCapabilities.ts'
 import {
   noAddress,
   portKey,
@@ -20,7 +20,7 @@ import {
   type Proxy,
   type Route,
 } from '../../core/proxy/proxy.ts'
-import { localImageName } from './shipImage.ts'
+import { localImageName } from './distributeImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 

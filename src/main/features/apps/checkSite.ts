@@ -10,9 +10,9 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readLogs } from '../../core/logs/logs.ts'
-import { probeSite, type ProbeResult } from './askSite.ts'
+import { probeSite, type ProbeResult } from './probeSite.ts'
 import { portKey } from '../../core/proxy/proxy.ts'
-import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './siteInWords.ts'
+import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
 import { readListeners } from './watchPort.ts'
 
 export interface CheckTools {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import { nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { chooseBuilder, type BuilderCriteria } from './chooseBuilder.ts'
 
 const nodes = [

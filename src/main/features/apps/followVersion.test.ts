@@ -1,12 +1,12 @@
 // Covers new versions that fail to start because of a wrong port or a failing health check.
 import { afterEach, expect, it, vi } from 'vitest'
 import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { runCanary } from './beside.ts'
+import { runCanary } from './canary.ts'
 import { followVersion } from './followVersion.ts'
 
 let fake: FakeEngine | undefined

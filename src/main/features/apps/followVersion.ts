@@ -1,13 +1,13 @@
 // Waits for a new version to start. If it fails, explains why from its listening ports or its last log lines.
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { followService } from '../../core/actions/followService.ts'
-import type { Follower } from '../../core/actions/sighting.ts'
+import type { Follower } from '../../core/actions/follower.ts'
 import { watch, type StepProgress } from '../../core/actions/steps.ts'
 import { isPath } from './healthCheck.ts'
-import { readFailedTaskLog } from './linesOf.ts'
+import { readFailedTaskLog } from './logTail.ts'
 import { diagnosePort, watchPort, type PortFinding } from './watchPort.ts'
 
 export interface NewVersion {

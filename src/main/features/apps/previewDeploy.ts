@@ -6,15 +6,15 @@ import { consequence, pluralize, formatList } from '../../core/actions/consequen
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { prepareBuildContext } from './lookAtSource.ts'
+import { prepareBuildContext } from './inspectSource.ts'
 import { describeUpdateOrder, type DeployApp } from './appSpec.ts'
 import { noAddress, routeLabels } from '../../core/proxy/proxy.ts'
 import { describeJoinedNetworks } from './appNetworks.ts'
 import { pinnedWarning } from './appVolumes.ts'
 import { resolveBuildSecrets } from './buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
-import { findPushBlocker } from './registry/useRegistry.ts'
-import { describeSkippedCommit, findCommitToSkip } from './skipNewest.ts'
+import { findPushBlocker } from './registry/builtInRegistry.ts'
+import { describeSkippedCommit, findCommitToSkip } from './skippedCommit.ts'
 import type { AppTools } from './tools.ts'
 
 /** Throws the `deployApp` errors that can be detected before the build. */

@@ -2,8 +2,8 @@
 import type { AppBuild, BuildLine } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { StepStatus } from '../../core/actions/accepted.ts'
-import type { AppStore } from '../../core/store/appBook.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
+import type { AppStore } from '../../core/store/appStore.ts'
 
 interface BuildInfo extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
   /** Called when the deploy finishes. */

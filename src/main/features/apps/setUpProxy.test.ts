@@ -5,7 +5,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { byId, manager, nodeOf, serviceOf } from '../../../testing/services/sceneFixture.ts'
+import { byId, manager, nodeOf, serviceOf } from '../../../testing/services/swarmFixtures.ts'
 import { isOlder, previewProxy } from './setUpProxy.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }

@@ -20,7 +20,7 @@ import {
   readProxySettings,
 } from '../../../shared/apps/proxyService.ts'
 import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'

@@ -4,7 +4,7 @@ import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { versionLabelKey } from './appSpec.ts'
 import { switchApp } from './switchApp.ts'
 

@@ -23,7 +23,7 @@ import { proxyDraft } from '../../../shared/apps/proxyService.ts'
 import { addressOfNode, hasLab, labInput, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
-import { verifiedTraefikLabels } from '../../../testing/apps/triedLabels.ts'
+import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabels.ts'
 
 const traefik = process.env['TRAEFIK_PATH'] ?? ''
 /** Pebble is Let's Encrypt's test certificate authority. */

@@ -1,6 +1,6 @@
 // Applies a newly built version to an app's record and service spec.
 import { readAppRecord, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
-import { findBuildArgs } from '../../../shared/apps/dockerfileParts.ts'
+import { findBuildArgs } from '../../../shared/apps/parseDockerfile.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'

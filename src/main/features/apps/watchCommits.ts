@@ -7,7 +7,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Log } from '../../core/deps.ts'
-import type { AppStore } from '../../core/store/appBook.ts'
+import type { AppStore } from '../../core/store/appStore.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { shouldResumeDeploy } from './recordBuild.ts'
 

@@ -2,7 +2,7 @@
 // and tracks failing health checks.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Host } from '../../core/hosts/host.ts'

@@ -8,11 +8,11 @@ import type { AutomationDraft } from '../../../shared/model/automation.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { createAlertStore, type AlertStore } from '../alerts/alertBook.ts'
+import { createAlertStore, type AlertStore } from '../alerts/alertStore.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 import { Automation } from './automation.ts'
-import { createRuleStore, type RuleStore } from './automationBook.ts'
+import { createRuleStore, type RuleStore } from './ruleStore.ts'
 import type { AutoscaledService, Load, Problem } from './deps.ts'
 
 const caller = { via: 'browser', user: 'ada' } as const

@@ -7,10 +7,10 @@ import type {
   RuleProblem,
 } from '../../../shared/model/automation.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { pollChanges } from '../../core/jobs/changesOf.ts'
+import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
-import { MAX_RUNS_PER_RULE, type StoredRule } from './automationBook.ts'
+import { MAX_RUNS_PER_RULE, type StoredRule } from './ruleStore.ts'
 import { followedStacks, type FollowedStack } from './commitTrigger.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { scaledService, setFollowLabels, syncLabelRules } from './labelTrigger.ts'

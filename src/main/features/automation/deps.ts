@@ -8,8 +8,8 @@ import type { Log } from '../../core/deps.ts'
 import type { TokenState } from '../people/index.ts'
 import type { CapacityEstimate } from '../services/index.ts'
 import type { StackBranchStatus } from '../stacks/index.ts'
-import type { RuleStore } from './automationBook.ts'
-import type { LoadSample } from './replicasByLoad.ts'
+import type { RuleStore } from './ruleStore.ts'
+import type { LoadSample } from './autoscaler.ts'
 
 export interface AutomationDeps {
   readonly ruleStore: RuleStore

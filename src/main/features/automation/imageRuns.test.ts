@@ -12,7 +12,7 @@ import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
-import { createRuleStore, type RuleStore } from './automationBook.ts'
+import { createRuleStore, type RuleStore } from './ruleStore.ts'
 import { imageRuleTools, MAX_REJECTED_IMAGES, withImageMemory } from './imageRuns.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 

@@ -3,9 +3,9 @@
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { MAX_RUNS_PER_RULE, type RuleStore } from './automationBook.ts'
+import { MAX_RUNS_PER_RULE, type RuleStore } from './ruleStore.ts'
 
 type ImageAction = ActionOf<'service.image'>
 

@@ -7,7 +7,7 @@ import { pluralize } from '../../core/actions/consequence.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Core } from '../../core/core.ts'
 import { findService } from './findService.ts'
-import { pruneJobContainers } from './tidyJob.ts'
+import { pruneJobContainers } from './pruneJobContainers.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
 

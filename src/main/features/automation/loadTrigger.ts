@@ -2,7 +2,7 @@
 import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { Autoscaler } from './replicasByLoad.ts'
+import { Autoscaler } from './autoscaler.ts'
 import type { Runner } from './runner.ts'
 
 /** Metrics are briefly missing after every start, reconnect and scaling step. That is not reported. */

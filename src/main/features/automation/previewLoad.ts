@@ -1,7 +1,7 @@
 // Simulates a load rule against the recorded metrics of its service.
 import type { ByLoad, LoadPreview } from '../../../shared/model/automation.ts'
 import type { Charts } from '../metrics/index.ts'
-import { simulateScaling } from './replicasByLoad.ts'
+import { simulateScaling } from './autoscaler.ts'
 
 /** More points do not fit in the dialog. */
 const MAX_POINTS = 300

@@ -3,7 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { AppError } from '../../../shared/errors.ts'
 import type { RuleTransfer } from '../alwaysOn/index.ts'
 import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
-import { createRuleStore, MAX_RUNS_PER_RULE } from './automationBook.ts'
+import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
 /** Older runs move without their output, so that a rule fits into one request. */
 const RUNS_WITH_OUTPUT = 5

@@ -4,7 +4,7 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import { commandResults, storedResults, type Operation } from '../../../shared/model/operation.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { RunOutcome, RunReason } from './automationBook.ts'
+import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 
 const MAX_LOG_LINES = 40

@@ -1,6 +1,6 @@
 // Starts rules that run on a schedule.
 import type { AutomationRule } from '../../../shared/model/automation.ts'
-import type { RuleStore, StoredRule, RunReason } from './automationBook.ts'
+import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { getNextTime } from './readSchedule.ts'
 import type { Runner } from './runner.ts'

@@ -2,9 +2,9 @@ import { defineAction } from '../../core/actions/define.ts'
 import { createBackups } from './createBackups.ts'
 import { previewBackup } from './previewBackup.ts'
 import { previewRestore } from './previewRestore.ts'
-import { previewRemoval, removeBackups } from './removeCopies.ts'
-import { restoreBackup } from './restoreCopy.ts'
-import { previewTest, testBackup } from './testCopy.ts'
+import { previewRemoval, removeBackups } from './removeBackups.ts'
+import { restoreBackup } from './restoreBackup.ts'
+import { previewTest, testBackup } from './testBackup.ts'
 import type { BackupTools } from './tools.ts'
 
 const create = defineAction<'backup.create', BackupTools>({ preview: previewBackup, run: createBackups })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
-import { taskOf } from '../../../testing/services/sceneFixture.ts'
+import { taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { nameOf, planBackup, type BackupPlan } from './backupPlan.ts'
 import { describeOmissions } from './createBackups.ts'
 import { inventory, NFS_OPTIONS, service, volume } from '../../../testing/backups/dataFixture.ts'

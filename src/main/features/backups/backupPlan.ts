@@ -5,7 +5,7 @@ import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/
 import type { Service } from '../../../shared/model/service.ts'
 import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import type { StoredBackup } from './copies.ts'
+import type { StoredBackup } from './backupTypes.ts'
 import {
   describeVolume,
   findData,

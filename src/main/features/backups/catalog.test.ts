@@ -6,9 +6,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { backUpData } from '../../../shared/actions/backups.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { backupManifest, type BackupManifest } from '../../../shared/model/backup.ts'
-import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
-import { backupAt, LEGACY } from '../../../testing/backups/copyFixture.ts'
+import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
 
 const destination = 'disk'
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-catalog-'))

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { requirementsOf, byId, serviceOf } from '../../../testing/services/sceneFixture.ts'
-import { backupAt } from '../../../testing/backups/copyFixture.ts'
+import { requirementsOf, byId, serviceOf } from '../../../testing/services/swarmFixtures.ts'
+import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import { computeCoverage, findNewestBackups } from './coverage.ts'
 import { databaseStorage } from './databaseImages.ts'
 

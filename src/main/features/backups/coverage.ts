@@ -1,13 +1,13 @@
 // Determines which services have a backup of their node-local data, and adds that to the cluster state for
 // health findings and node failure forecasts.
 import { isUsable, type BackupManifest } from '../../../shared/model/backup.ts'
-import type { NewestBackup } from '../../../shared/model/backupReading.ts'
+import type { NewestBackup } from '../../../shared/model/backupOverview.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { ServiceBackups } from '../../core/state/clusterState.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import type { BackupStore } from './copies.ts'
+import type { BackupStore } from './backupTypes.ts'
 import { backupLabel } from './databaseImages.ts'
-import type { DestinationStore } from './destinationBook.ts'
+import type { DestinationStore } from './destinationStore.ts'
 import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
 
 type Backup = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>

@@ -8,10 +8,10 @@ import {
   type DataLayout,
 } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { execInContainer } from '../../core/docker/execIn.ts'
-import { list, parseRecord, text } from '../../core/docker/fields.ts'
+import { execInContainer } from '../../core/docker/containerExec.ts'
+import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { COPY_FILES_HINT, databaseError } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import { REDIS_FILES_SCRIPT } from './databaseTools.ts'

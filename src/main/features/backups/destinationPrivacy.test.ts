@@ -3,10 +3,10 @@ import { expect, test } from 'vitest'
 import type { Access } from '../../../shared/access/access.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { backupLocation } from '../../../shared/model/backupDestination.ts'
-import { destinationState } from '../../../shared/model/backupReading.ts'
+import { destinationState } from '../../../shared/model/backupOverview.ts'
 import { openMaskedStorage, visibleDestination } from './destinationPrivacy.ts'
-import type { BackupStorage } from './places/place.ts'
-import { createS3Storage } from './places/s3Place.ts'
+import type { BackupStorage } from './storage/storage.ts'
+import { createS3Storage } from './storage/s3Storage.ts'
 
 const { signal } = new AbortController()
 const PRIVATE = /acme|AKIAKEY|127\.0\.0|archivist/i

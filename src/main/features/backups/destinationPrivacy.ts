@@ -3,11 +3,11 @@
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
-import type { DestinationState } from '../../../shared/model/backupReading.ts'
+import type { DestinationState } from '../../../shared/model/backupOverview.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
-import { StreamMonitor } from './packing.ts'
-import type { BackupStorage } from './places/place.ts'
+import { StreamMonitor } from './compression.ts'
+import type { BackupStorage } from './storage/storage.ts'
 
 const HIDDEN = 'hidden'
 

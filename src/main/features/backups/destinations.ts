@@ -7,17 +7,17 @@ import type {
   BackupLocation,
   DestinationDraft,
 } from '../../../shared/model/backupDestination.ts'
-import { isAvailable } from '../../../shared/model/backupReading.ts'
+import { isAvailable } from '../../../shared/model/backupOverview.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
 import { splitEndpoint, findStaleSecretHops, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { DestinationStore, StoredDestination } from './destinationBook.ts'
+import type { DestinationStore, StoredDestination } from './destinationStore.ts'
 import { canDecryptExistingBackups } from './manifests.ts'
-import { createFolderStorage } from './places/folderPlace.ts'
-import type { BackupStorage } from './places/place.ts'
-import { createS3Storage } from './places/s3Place.ts'
-import { createSshStorage } from './places/sshPlace.ts'
+import { createFolderStorage } from './storage/folderStorage.ts'
+import type { BackupStorage } from './storage/storage.ts'
+import { createS3Storage } from './storage/s3Storage.ts'
+import { createSshStorage } from './storage/sshStorage.ts'
 
 interface DestinationsDeps {
   readonly destinationStore: DestinationStore

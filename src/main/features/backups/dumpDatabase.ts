@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { execInContainer, execStream, type ExecResult } from '../../core/docker/execIn.ts'
+import { execInContainer, execStream, type ExecResult } from '../../core/docker/containerExec.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
 import { databaseTools, TAIL_BYTES } from './databaseTools.ts'

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
 import { Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
-import { resolveWorkerFile } from '../../core/platform/threadFile.ts'
-import { StreamMonitor } from './packing.ts'
+import { resolveWorkerFile } from '../../core/platform/resolveWorkerFile.ts'
+import { StreamMonitor } from './compression.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 

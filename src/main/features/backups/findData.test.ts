@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { taskOf } from '../../../testing/services/sceneFixture.ts'
+import { taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { inventory, NFS_OPTIONS, service, volume } from '../../../testing/backups/dataFixture.ts'
 import { findData, findUnsupported } from './findData.ts'
-import { scratchName } from './scratch.ts'
+import { scratchName } from './scratchContainers.ts'
 
 const postgres = { image: 'postgres:16.4@sha256:1' }
 const off = { labels: { 'swarmdeck.backup': 'false' } }

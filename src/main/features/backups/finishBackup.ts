@@ -2,12 +2,12 @@
 // that fails its test never replaces an older one.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
-import type { StoredBackup } from './copies.ts'
+import type { StoredBackup } from './backupTypes.ts'
 import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
-import { runTest, planTest } from './testCopy.ts'
+import { runTest, planTest } from './testBackup.ts'
 import type { BackupTools } from './tools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7

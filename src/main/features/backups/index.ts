@@ -15,9 +15,9 @@ export { backupLabel, databaseStorage, type DatabaseKind } from './databaseImage
 export { databaseTools } from './databaseTools.ts'
 export { dumpDatabase } from './dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './loadDatabase.ts'
-export { getFreeDiskBytes } from './roomOn.ts'
-export { cleanUpScratch } from './scratch.ts'
-export { withTransferProgress } from './whileReading.ts'
+export { getFreeDiskBytes } from './diskSpace.ts'
+export { cleanUpScratch } from './scratchContainers.ts'
+export { withTransferProgress } from './transferProgress.ts'
 
 /** The only destination of the demo: a temporary folder. */
 export const DEMO_DESTINATION = 'Demo disk'

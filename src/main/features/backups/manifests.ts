@@ -2,7 +2,7 @@
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/model/backup.ts'
 import { cryptStream } from './encryption.ts'
-import type { BackupStorage } from './places/place.ts'
+import type { BackupStorage } from './storage/storage.ts'
 
 /** The time, then suffixes that make the name unique. Legacy backups may have none. */
 const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`

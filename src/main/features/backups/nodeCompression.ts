@@ -1,9 +1,9 @@
 // Compresses data on the node before it crosses the SSH connection, by piping the node's own Docker CLI into zstd or gzip.
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
-import { execStream } from '../../core/docker/execIn.ts'
+import { execStream } from '../../core/docker/containerExec.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
-import { decompressStream, gunzipStream, batchChunks } from './packing.ts'
+import { decompressStream, gunzipStream, batchChunks } from './compression.ts'
 
 export interface NodeCompressor {
   readonly shell: Shell

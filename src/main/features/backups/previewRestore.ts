@@ -1,6 +1,6 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
 import { formatUtcTime } from '../cluster/index.ts'
@@ -16,7 +16,7 @@ import {
   type RestoreAction,
   type RestorePlan,
 } from './restorePlan.ts'
-import { checkDiskSpace } from './roomOn.ts'
+import { checkDiskSpace } from './diskSpace.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 import type { BackupTools } from './tools.ts'
 

@@ -1,7 +1,7 @@
 // Reads the mounts of all services and the volumes of all nodes, for the Backups page and for a backup's plan.
 import { z } from 'zod'
 import type { ActionContext } from '../../core/actions/define.ts'
-import { list, parseRecord, text } from '../../core/docker/fields.ts'
+import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { collectFromServices, listRawServices } from '../../core/state/read/rawServices.ts'
 import { groupByVolume, readVolumes, volumeMounts, type ReadVolumesDeps } from '../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from './backupPlan.ts'

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
-import { byId, manager, nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { byId, manager, nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { preparePostgresDump } from './loadDatabase.ts'
 import { pinConstraints } from './restorePlan.ts'
 

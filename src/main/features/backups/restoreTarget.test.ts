@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { groupByVolume } from '../storage/serviceMounts.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 

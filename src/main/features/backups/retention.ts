@@ -1,7 +1,7 @@
 // Decides which backups may be deleted, and which are suspiciously small. Pure.
 // A series is the backups of one swarm and data id at one destination, newest first.
 import { isUsable, type BackupManifest, type RestoreTest, type RetentionPolicy } from '../../../shared/model/backup.ts'
-import type { StoredBackup } from './copies.ts'
+import type { StoredBackup } from './backupTypes.ts'
 import { isLegacy } from './identity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000

@@ -4,13 +4,13 @@ import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { detectImageCapabilities } from '../apps/index.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { scratchLabels, uninterruptibleLabel } from './scratch.ts'
+import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
 export const BEFORE_IS_UNUSED = 80

@@ -1,5 +1,5 @@
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { ScopedBackups } from './copies.ts'
+import type { ScopedBackups } from './backupTypes.ts'
 
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups

@@ -4,7 +4,7 @@ import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Backups } from './backups/backups.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { BackupKeys, UnlockKeys } from './backups/keptUnlockKeys.ts'
+import type { BackupKeys, UnlockKeys } from './backups/unlockKeyStore.ts'
 
 export interface BackupHandlerDeps {
   readonly backups: Backups

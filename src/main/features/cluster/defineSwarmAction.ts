@@ -1,8 +1,8 @@
 // Swarm actions receive join tokens and unlock keys, so those are scrubbed from all results and errors.
 import type { ActionKind, ActionOf } from '../../../shared/actions/index.ts'
-import type { FollowPlan, StepStatus } from '../../core/actions/accepted.ts'
+import type { FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionDefinition } from '../../core/actions/define.ts'
-import { redactSwarmSecrets, withoutSecrets } from '../../core/docker/secretTexts.ts'
+import { redactSwarmSecrets, withoutSecrets } from '../../core/docker/redactSecrets.ts'
 import type { ClusterTools } from './tools.ts'
 
 export const defineSwarmAction = <Kind extends ActionKind>(

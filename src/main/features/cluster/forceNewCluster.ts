@@ -1,10 +1,10 @@
 // Recovers from a lost quorum by making one manager the only manager.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { forceNewSteps } from './forceNewSteps.ts'
-import { readSurvivor, type ForceNewAction } from './survivor.ts'
+import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { ClusterTools } from './tools.ts'
 
 /** Throws the errors of `readSurvivor`. */

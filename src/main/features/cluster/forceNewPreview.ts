@@ -2,9 +2,9 @@
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { previewStandaloneContainers } from './backupContainers.ts'
+import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { addressesOf } from './forceNewSteps.ts'
-import { readSurvivor, type ForceNewAction } from './survivor.ts'
+import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { ClusterTools } from './tools.ts'
 

@@ -2,16 +2,16 @@
 // always encrypted again. If the node certificate has expired, Docker is first restarted outside the swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import { OfflineJob } from './raftState/engineDown.ts'
+import { OfflineJob } from './raftState/offlineJob.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { requireDockerService, type RaftMachine } from './raftState/look.ts'
+import { requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
 import { adaptAddresses, hostOf } from '../../core/state/savedAddresses.ts'
-import { decryptNodeKey } from './raftState/unlockedKey.ts'
+import { decryptNodeKey } from './raftState/decryptNodeKey.ts'
 import type { SwarmMembership } from '../../core/docker/membership.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { StepsSummary, Step } from '../../core/actions/steps.ts'
-import { stopOnAbort, waitForMembership } from './engineBack.ts'
-import { onlyManagerTitle, outsideSwarmDetail } from './forcingWords.ts'
+import { stopOnAbort, waitForMembership } from './restartChecks.ts'
+import { onlyManagerTitle, outsideSwarmDetail } from './journaledStepText.ts'
 import {
   startNewCluster,
   describeOldAddressFix,
@@ -19,8 +19,8 @@ import {
   waitForLeadership,
   type NewClusterOptions,
 } from './newCluster.ts'
-import { waitForKeyEncryption } from './openedKey.ts'
-import type { SurvivingManager } from './survivor.ts'
+import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
+import type { SurvivingManager } from './survivingManager.ts'
 
 /** Without quorum, Docker takes about 30 s to respond at all. */
 const START_TIMEOUT_MS = 3 * 60_000

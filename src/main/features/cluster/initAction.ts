@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { initSwarm, readMembership } from '../../core/docker/membership.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { alreadyInSwarmError } from './joinAction.ts'
 

@@ -11,9 +11,9 @@ import {
   type SwarmMembership,
 } from '../../core/docker/membership.ts'
 import { toJoinError } from '../../core/docker/membershipError.ts'
-import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { assertNotRedacted, withoutSecrets } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted, withoutSecrets } from '../../core/docker/redactSecrets.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export type JoinAction = ActionOf<'swarm.join'>

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { keysWith, createTestSwarm, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
 import { managerNode, workerNode } from '../../../testing/engine/swarmObjects.ts'
 

@@ -6,7 +6,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { leaveSwarm, readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isAvailableManager, forcible } from '../nodes/index.ts'
 import type { ClusterTools } from './tools.ts'
 

@@ -3,14 +3,14 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import { readMembership } from '../../core/docker/membership.ts'
-import { flag, parseRecord, numberOrZero } from '../../core/docker/fields.ts'
+import { flag, parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { InitAction } from './initAction.ts'
 import { alreadyInSwarmError, type JoinAction } from './joinAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { assertNotRedacted } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 const withPort = (address: string): string => (/:\d+$/.test(address) ? address : `${address}:2377`)

@@ -1,6 +1,6 @@
 // Updates a manager's address in the Raft state, which keeps the old one after a restore on another server.
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools, AcceptedAction } from '../../core/actions/accepted.ts'
+import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { STALL_TIMEOUT_MS, stallError } from '../../core/actions/deadlines.ts'
@@ -21,8 +21,8 @@ import { readMembership } from '../../core/docker/membership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { changeRoleWithRetry, describeRoleEffects } from '../nodes/index.ts'
-import { removeRedirectScript, addRedirectScript, redirectCommand, REDIRECT_TTL_SECONDS } from './detour.ts'
-import { type RenewContext, readRenewContext, type RenewAction } from './renewScene.ts'
+import { removeRedirectScript, addRedirectScript, redirectCommand, REDIRECT_TTL_SECONDS } from './addressRedirect.ts'
+import { type RenewContext, readRenewContext, type RenewAction } from './renewContext.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** Only the steps make changes. Throws the errors of `readRenewContext`. */

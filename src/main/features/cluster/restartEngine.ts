@@ -2,14 +2,14 @@
 // survives a lost connection. Standalone containers are restarted too.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { OfflineJob } from './raftState/engineDown.ts'
+import { OfflineJob } from './raftState/offlineJob.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/look.ts'
+import { inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
 import { readMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
-import { previewStandaloneContainers } from './backupContainers.ts'
-import { dockerRootDir } from './engineBack.ts'
+import { previewStandaloneContainers } from './standaloneContainers.ts'
+import { dockerRootDir } from './restartChecks.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 /**

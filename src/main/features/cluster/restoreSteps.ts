@@ -7,9 +7,9 @@ import type { StepProgress, StepsSummary, Step } from '../../core/actions/steps.
 import type { Shell } from '../../core/hosts/host.ts'
 import type { SwarmMembership } from '../../core/docker/membership.ts'
 import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
-import { inspectWithRetry, stopOnAbort, waitForMembership } from './engineBack.ts'
-import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from './forcingWords.ts'
-import { findRunningSwarm } from './livingSwarm.ts'
+import { inspectWithRetry, stopOnAbort, waitForMembership } from './restartChecks.ts'
+import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from './journaledStepText.ts'
+import { findRunningSwarm } from './runningSwarm.ts'
 import {
   startNewCluster,
   describeOldAddressFix,
@@ -18,10 +18,10 @@ import {
   waitForLeadership,
   type NewClusterOptions,
 } from './newCluster.ts'
-import { waitForKeyEncryption } from './openedKey.ts'
-import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/engineDown.ts'
+import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
+import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/offlineJob.ts'
 import type { EngineService } from './raftState/engineService.ts'
-import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftState/look.ts'
+import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
 import { changes } from './raftState/stateChanges.ts'
 import { uploadArchive } from './raftState/transfer.ts'
 import { adaptState, unpack, unpackedBytes, type AdaptedState } from './raftState/unpack.ts'

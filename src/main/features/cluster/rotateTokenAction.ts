@@ -1,7 +1,7 @@
 // Rotates a join token. The result does not contain the new token, which is requested separately.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeSwarm, unchanged } from './rawSwarm.ts'
 

@@ -3,7 +3,7 @@ import { createHash, X509Certificate } from 'node:crypto'
 import { z } from 'zod'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { settingsOf } from './swarmSettings.ts'
-import { flag, list, parseRecord, text, numberOrZero } from '../../core/docker/fields.ts'
+import { flag, list, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 
 const swarmRecord = z.object({
   ID: z.string().min(1),

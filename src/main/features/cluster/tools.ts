@@ -1,7 +1,7 @@
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Backups } from './backups/backups.ts'
-import type { BackupKeys, UnlockKeys } from './backups/keptUnlockKeys.ts'
+import type { BackupKeys, UnlockKeys } from './backups/unlockKeyStore.ts'
 
 export interface ClusterTools extends ActionTools {
   readonly unlockKeys: UnlockKeys

@@ -2,10 +2,10 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { UnlockKeys } from './backups/keptUnlockKeys.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import type { UnlockKeys } from './backups/unlockKeyStore.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import { readMembership } from '../../core/docker/membership.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 

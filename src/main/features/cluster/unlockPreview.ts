@@ -4,7 +4,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { assertNotRedacted } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { notLockedError, type UnlockAction } from './unlockAction.ts'
 import type { ClusterTools } from './tools.ts'
 

@@ -1,7 +1,7 @@
 import { add } from './addDatabase.ts'
 import { attach, detach } from './attachDatabase.ts'
 import { prune } from './pruneVolume.ts'
-import { upgrade } from './raiseVersion.ts'
+import { upgrade } from './upgradeDatabase.ts'
 import { remove } from './removeDatabase.ts'
 import { switchVersion } from './switchVolume.ts'
 

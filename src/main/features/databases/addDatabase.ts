@@ -14,7 +14,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { defineAction, type ActionContext } from '../../core/actions/define.ts'
@@ -33,7 +33,7 @@ import { acceptWithSteps, waitUntilRunning } from './databaseSteps.ts'
 import { engineOn, findFreeVolumeName, findDataNode, assertVolumeExists } from './findDatabase.ts'
 import { getFreeDiskBytes } from '../backups/index.ts'
 import { nodeWarnings } from './nodeRequirements.ts'
-import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removeParts.ts'
+import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
 type AddDatabase = ActionOf<'database.add'>
 

@@ -14,7 +14,7 @@ import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSp
 import { healthCheckOf, labelsOf, getHealthTiming, variablesOf, withContainer, withEnv } from '../apps/index.ts'
 import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { serverConfigs } from './servers.ts'
+import { serverConfigs } from './serverConfigs.ts'
 
 const SECOND_NS = 1e9
 /** PostgreSQL's parallel queries need more than Docker's 64 MiB, and a service has no `shm_size`. */

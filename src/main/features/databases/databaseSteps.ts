@@ -1,7 +1,7 @@
 // Steps shared by the database actions: update a service and wait for it to converge.
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import { followService } from '../../core/actions/followService.ts'
 import {
   retryRequest,

@@ -6,8 +6,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { ActionContext } from '../../core/actions/define.ts'
-import { requestJson } from '../../core/docker/ask.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { engineOn } from './findDatabase.ts'
 
 const infoRecord = z.object({ KernelVersion: text })

@@ -10,7 +10,7 @@ import { changeService } from '../services/index.ts'
 import { withDatabase } from './databaseSpec.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { findDatabase, findDataNode } from './findDatabase.ts'
-import { removeVolumeStep } from './removeParts.ts'
+import { removeVolumeStep } from './removalSteps.ts'
 import { findOtherVersionData } from './switchVolume.ts'
 
 export const prune = defineAction<'database.prune'>({

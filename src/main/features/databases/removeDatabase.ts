@@ -10,7 +10,7 @@ import { planAppDetach, ignoreNotFound } from './appAccess.ts'
 import { clientsOf } from './clients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
-import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removeParts.ts'
+import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
 /** Errors: `engine.notFound`. With `withData`, also `engine.conflict` if the data is not found, and connection errors. */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {

@@ -2,9 +2,9 @@
 // the host, but Docker gives containers on an overlay a second address on docker_gwbridge.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const containerSchema = z.object({
   Id: text,

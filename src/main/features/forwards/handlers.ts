@@ -1,5 +1,5 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { PortForwards } from './forwards.ts'
+import type { PortForwards } from './portForwards.ts'
 
 export function forwardsHandlers(forwards: PortForwards): Handlers['forwards'] {
   return {

@@ -1,10 +1,10 @@
 // Port forwarding to tasks.
-import { serviceOfTask } from '../../../shared/access/stackParts.ts'
+import { serviceOfTask } from '../../../shared/access/stackScope.ts'
 import type { Core } from '../../core/core.ts'
-import { PortForwards } from './forwards.ts'
+import { PortForwards } from './portForwards.ts'
 import { forwardsHandlers } from './handlers.ts'
 
-export { listenOnPreferredPort } from './forwards.ts'
+export { listenOnPreferredPort } from './portForwards.ts'
 
 export function createForwardsFeature({ store, clusters, nodeLinks }: Core) {
   const forwards = new PortForwards({ clusters, nodeLinks, audit: store.audit })

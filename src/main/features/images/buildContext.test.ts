@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { applyIgnoreFile, contextFromFiles, contextFromFolder, readDockerignore, withFile } from './buildContext.ts'
-import { ExpiringStore } from './held.ts'
+import { ExpiringStore } from './expiringStore.ts'
 import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 
 const folders: string[] = []

@@ -2,7 +2,7 @@
 // with these protobuf fields: 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest,
 // 4 text) and 4 warnings (3 text).
 import protobuf from 'protobufjs/minimal.js'
-import { createLineSplitter } from '../../core/actions/whileSpeaking.ts'
+import { createLineSplitter } from '../../core/actions/streamOutput.ts'
 
 interface Step {
   readonly number: number

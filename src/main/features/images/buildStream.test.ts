@@ -5,7 +5,7 @@ import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { buildImage } from './buildImage.ts'
 import { runBuild, pushImage } from './buildStream.ts'
 import { findBaseImages } from './dockerfile.ts'
-import { createLineSplitter, streamOutput } from '../../core/actions/whileSpeaking.ts'
+import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
 
 let fake: FakeEngine | null = null
 afterEach(async () => {

@@ -2,7 +2,7 @@
 import type { Image, ImageNeed, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { ImageIndex } from './byReference.ts'
+import { ImageIndex } from './imageIndex.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
 import type { EngineContainer } from '../storage/index.ts'

@@ -1,6 +1,6 @@
 // Image builds, images on nodes, and update checks.
 import { join } from 'node:path'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
 import { decodeRegistryAuth } from '../registries/index.ts'
@@ -10,7 +10,7 @@ import { imageUses } from '../../core/store/imageUses.ts'
 import type { BuildContext } from './buildContext.ts'
 import { buildsHandlers } from './buildHandlers.ts'
 import { imagesHandlers } from './handlers.ts'
-import { ExpiringStore } from './held.ts'
+import { ExpiringStore } from './expiringStore.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { createNewerTagStore } from './newerTags.ts'
 import { looksLikeVersion, newestWithin } from '../../core/images/newestVersion.ts'
@@ -34,7 +34,7 @@ export {
 export { buildDockerfile } from './buildImage.ts'
 export { pushImage } from './buildStream.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
-export { ExpiringStore } from './held.ts'
+export { ExpiringStore } from './expiringStore.ts'
 export type { ImageTools } from './tools.ts'
 
 const PREVIEW_TAGS_TTL_MS = 60_000

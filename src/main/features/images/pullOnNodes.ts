@@ -1,10 +1,10 @@
 // Pulls an image on nodes in advance, so that tasks can start immediately.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { withErrorPrefix, runBatch } from '../../core/actions/takeEach.ts'
+import { withErrorPrefix, runBatch } from '../../core/actions/runBatch.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { resolveNodes } from '../storage/index.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'

@@ -9,7 +9,7 @@ import {
 import type { Image, ImageInventory } from '../../../shared/model/image.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { cleanNodes, readAllImages, type CleanupDeps } from './cleanNodes.ts'

@@ -2,8 +2,8 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readLogs } from '../../core/logs/logs.ts'
-import { searchHistory } from '../../core/logs/searchPast.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import { searchHistory } from '../../core/logs/searchHistory.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 export function logsHandlers(
   clusters: ClusterReader,

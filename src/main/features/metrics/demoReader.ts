@@ -1,11 +1,11 @@
 // Reads a demo node. The demo engine simulates the reader script's output and the recorded history.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { parseRecord } from '../../core/docker/fields.ts'
+import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import type { Batch } from './history/lines.ts'
+import type { Batch } from './history/series.ts'
 import type { Reader } from './reader.ts'
-import { ReaderOutput } from './readerAnswer.ts'
+import { ReaderOutput } from './readerOutput.ts'
 
 const count = z.number()
 const counters = z.object({ lines: z.string() })

@@ -1,9 +1,9 @@
 // Fallback for nodes without shell access. Docker's stats API covers containers, but almost nothing of the host.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { list, parseRecord } from '../../core/docker/fields.ts'
+import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { HostCounters, Reading, TaskCounters } from './counters.ts'
 import type { TaskContainer, Reader } from './reader.ts'
 

@@ -1,6 +1,6 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ClusterMetrics, TaskScope } from '../../../shared/model/metrics.ts'
-import type { MetricsSnapshot } from './clusterMeter.ts'
+import type { MetricsSnapshot } from './clusterCollector.ts'
 import type { Metrics } from './metrics.ts'
 
 const withTasks = ({ tasksOf, ...snapshot }: MetricsSnapshot, of: TaskScope | null): ClusterMetrics => ({

@@ -9,8 +9,8 @@ import { openHistory } from './history/history.ts'
 import { Metrics } from './metrics.ts'
 import { selectClusters, recordInBackground } from './recordInBackground.ts'
 
-export type { MetricsSnapshot } from './clusterMeter.ts'
-export type { Charts } from './history/chartOf.ts'
+export type { MetricsSnapshot } from './clusterCollector.ts'
+export type { Charts } from './history/buildCharts.ts'
 export type { Metrics } from './metrics.ts'
 export { selectClusters } from './recordInBackground.ts'
 

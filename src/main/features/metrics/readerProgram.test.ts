@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ReaderOutput } from './readerAnswer.ts'
+import { ReaderOutput } from './readerOutput.ts'
 import { readerScript } from './readerProgram.ts'
 
 let folder = ''

@@ -1,14 +1,14 @@
 // Reads a node's counters through its shell, with one long-running script that responds to each request.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/ask.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Reading } from './counters.ts'
 import { readContainerStats } from './engineReader.ts'
 import type { TaskContainer, Reader } from './reader.ts'
-import { ReaderOutput } from './readerAnswer.ts'
+import { ReaderOutput } from './readerOutput.ts'
 import { readerScript } from './readerProgram.ts'
 
 /** Free space changes slowly, and each check spawns df. */

@@ -1,7 +1,7 @@
 // Details of one network, with its attachments on each node. The network list is part of the cluster state.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { readNetworkDetails, type NodeHost } from '../../core/state/read/networkDetails.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 /** @param nodeHost connects directly to a node */
 export function networksHandlers(

@@ -16,7 +16,7 @@ import {
   type PlacementFailure,
 } from '../../../shared/swarm/placement.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import type { SliceableWork } from '../../core/jobs/inPortions.ts'
+import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { isLive } from '../services/index.ts'
 
 export interface DrainContext {

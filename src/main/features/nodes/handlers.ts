@@ -4,13 +4,13 @@ import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readDisk } from '../../core/nodeLinks/readDisk.ts'
 import { readMachine } from '../../core/nodeLinks/readMachine.ts'
-import { runInSlices } from '../../core/jobs/inPortions.ts'
+import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
-import type { NetworkMonitor } from './network/networkTests.ts'
+import type { NetworkMonitor } from './network/networkMonitor.ts'
 import { predictNodeFailure } from './nodeFailure.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 export interface NodesDeps {
   readonly clusters: ClusterReader

@@ -2,12 +2,12 @@
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import { nodesHandlers } from './handlers.ts'
-import { createNetworkTestStore } from './network/networkBook.ts'
-import { NetworkMonitor } from './network/networkTests.ts'
+import { createNetworkTestStore } from './network/networkTestStore.ts'
+import { NetworkMonitor } from './network/networkMonitor.ts'
 import type { NodeTools } from './tools.ts'
 import { nodeActions } from './actions.ts'
 
-export { queryNodes, type NodeQueryResults } from './askNodes.ts'
+export { queryNodes, type NodeQueryResults } from './queryNodes.ts'
 export { changeRoleWithRetry } from './changeRole.ts'
 export { removeTestServices, verifyLabel } from './network/overlay/testService.ts'
 export {
@@ -18,15 +18,15 @@ export {
   type OverlayPair,
   type OverlayProbeOptions,
   type OverlayProbeResult,
-} from './network/overlay/tryOverlay.ts'
-export { probeServers, type ProbeServer } from './network/reachAll.ts'
-export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './oldAddress.ts'
+} from './network/overlay/probeOverlay.ts'
+export { probeServers, type ProbeServer } from './network/probeServers.ts'
+export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './quorum.ts'
 export { changeNode, readNode } from './rawNode.ts'
-export { checkReachability } from './reach.ts'
+export { checkReachability } from './reachability.ts'
 export { describeRoleEffects } from './roleEffects.ts'
-export { waitForManagers, waitForNewManagers } from './settledManagers.ts'
-export { getSinglePointsOfFailure } from './singlePoints.ts'
+export { waitForManagers, waitForNewManagers } from './waitForManagers.ts'
+export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 export { mergeLabels } from './updateNode.ts'
 
 interface NodesFeatureDeps {

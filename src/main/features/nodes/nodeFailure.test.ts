@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { runToCompletion } from '../../../testing/inPortionsFixture.ts'
-import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { runToCompletion } from '../../../testing/runToCompletion.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { predictNodeFailure } from './nodeFailure.ts'
-import { getSinglePointsOfFailure } from './singlePoints.ts'
+import { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
 const workers = [nodeOf('node4'), nodeOf('node5')]

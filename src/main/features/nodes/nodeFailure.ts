@@ -3,7 +3,7 @@ import type { FailureFinding, NodeFailure } from '../../../shared/model/failure.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { SliceableWork } from '../../core/jobs/inPortions.ts'
+import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { buildPlacementIndex, planMoves, type DrainContext, type ServiceMove } from './drainPlan.ts'
 import { quorumOf } from './quorum.ts'
 import {
@@ -16,7 +16,7 @@ import {
   placementCauses,
   causesOf,
   managersRemedy,
-} from './serviceLoss.ts'
+} from './failureImpact.ts'
 
 const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: SwarmNode): DrainContext => ({
   node,

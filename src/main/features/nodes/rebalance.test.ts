@@ -5,7 +5,7 @@ import { loadsOf } from '../../../shared/swarm/placement.ts'
 import type { SpecFacts } from '../services/specFacts.ts'
 import { startFakeSwarm, run, stepStates, runSteps, leaderAndTwoWorkers } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
-import { requirementsOf, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { requirementsOf, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 

@@ -4,14 +4,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import { followService } from '../../core/actions/followService.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeService, refuseFloatingDatabases } from '../services/index.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { retryRequest, runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { rebalanceCommands, getSkipReason, type RebalanceAction } from './rebalancePreview.ts'
-import { readRebalanceContext } from './rebalanceScene.ts'
+import { readRebalanceContext } from './rebalanceContext.ts'
 
 /** Changes nothing before the first step. Errors: `engine.notFound` if none of the services exists. */
 export async function rebalance(

@@ -4,7 +4,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { getNodeAddress } from '../../core/nodeLinks/knownNodes.ts'
 import { simulateDemotion, forcible, guardQuorum } from './quorum.ts'
-import { isDifferentNode, type NodeReachability } from './reach.ts'
+import { isDifferentNode, type NodeReachability } from './reachability.ts'
 
 export type RemoveAction = ActionOf<'node.remove'>
 

@@ -2,11 +2,11 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { staleValueError } from '../services/index.ts'
-import { getNodeCommands } from './nodeInCommands.ts'
+import { getNodeCommands } from './nodeCommands.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
-import { describeQuorumAfterPromotion, describeHandover, describeQuorumAfterDemotion } from './quorumWords.ts'
+import { describeQuorumAfterPromotion, describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
 import { describeRoleEffects, type RoleContext } from './roleEffects.ts'
 
 export type RoleAction = ActionOf<'node.role'>

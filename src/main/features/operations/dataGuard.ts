@@ -4,7 +4,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { ActionContext } from '../../core/actions/define.ts'
 import type { ActionRegistry } from './registry.ts'

@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { fakeEncrypt } from '../../../testing/appFixture.ts'
-import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/watchedApp.ts'
+import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/leakTestApp.ts'
 
 const value = 'correct-horse "battery"\nstaple'
 const repeated = [value, Buffer.from(value).toString('base64'), Buffer.from(value).toString('hex')]

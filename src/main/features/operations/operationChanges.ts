@@ -1,7 +1,7 @@
 // Streams the full operation list, then the changes. Changes are merged for a slow consumer.
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { watchChanges } from '../../core/jobs/changesOf.ts'
+import { watchChanges } from '../../core/jobs/watchChanges.ts'
 
 export interface OperationChange {
   readonly reset: boolean

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { OperationList as Listed } from './operationChanges.ts'
-import type { StepStatus } from '../../core/actions/accepted.ts'
-import type { FollowStatus } from '../../core/actions/sighting.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
+import type { FollowStatus } from '../../core/actions/follower.ts'
 
 interface Entry {
   operation: Operation

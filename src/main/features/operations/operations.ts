@@ -14,17 +14,17 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { FollowStatus } from '../../core/actions/sighting.ts'
+import type { FollowStatus } from '../../core/actions/follower.ts'
 import type { ActionRegistry } from './registry.ts'
-import { createOperation } from './begun.ts'
-import { emptiesNode } from './cutOff.ts'
+import { createOperation } from './createOperation.ts'
+import { emptiesNode } from './interruptedOperations.ts'
 import type { DataGuard } from './dataGuard.ts'
 import { follow, type PolledPlan } from '../../core/actions/follow.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
-import { describePublishedUrls } from './publishedAt.ts'
+import { describePublishedUrls } from './publishedUrls.ts'
 import {
   describeLeftovers,
   describeOutcome,
@@ -32,7 +32,7 @@ import {
   ScaledServices,
   type Cleanup,
 } from './quitCleanup.ts'
-import type { OperationJournal } from './unfinishedBook.ts'
+import type { OperationJournal } from './operationJournal.ts'
 
 interface OperationsDeps {
   readonly clusters: Clusters

@@ -12,7 +12,7 @@ import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { shouldResumeDeploy } from '../apps/recordBuild.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { createAppStore } from '../../core/store/appBook.ts'
+import { createAppStore } from '../../core/store/appStore.ts'
 
 const SERVICE = 'monitoring_prometheus'
 const backup = {

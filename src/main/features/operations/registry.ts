@@ -2,7 +2,7 @@ import { commandLine, type Action, type ActionKind, type ActionOf } from '../../
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionDefinition, ActionTable, ActionContext } from '../../core/actions/define.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 

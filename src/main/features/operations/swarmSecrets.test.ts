@@ -8,7 +8,7 @@ import { settingsOf } from '../cluster/swarmSettings.ts'
 import type { FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 import { nextUnlockKey, startingSpec, tokens, unlockKey } from '../../../testing/engine/swarmObjects.ts'
 import { fakeEncrypt } from '../../../testing/appFixture.ts'
-import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/watchedApp.ts'
+import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/leakTestApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)

@@ -3,12 +3,12 @@ import { highestRole, type FindRequirement, type Role, type ResourceKind } from 
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { OwnedRule, Person } from '../../../shared/model/person.ts'
-import type { OwnStacks, StackResources } from '../../../shared/access/stackParts.ts'
+import type { OwnStacks, StackResources } from '../../../shared/access/stackScope.ts'
 import type { Core } from '../../core/core.ts'
-import { createStackScope, type StackScopeDeps } from './ownStacks.ts'
-import { TokenStore } from './people.ts'
+import { createStackScope, type StackScopeDeps } from './stackScope.ts'
+import { TokenStore } from './tokenStore.ts'
 
-export { tokenStates, type TokenStore, type TokenState, type TokenSession } from './people.ts'
+export { tokenStates, type TokenStore, type TokenState, type TokenSession } from './tokenStore.ts'
 export { parseBearerToken, generateToken, tokensMatch, tokenPattern } from './token.ts'
 
 interface ResourceScope {

@@ -1,16 +1,16 @@
 // Registry credentials, saved in Swarmdeck or read from the Docker CLI.
 import type { Core } from '../../core/core.ts'
-import { createDockerCredentials } from './dockerLogins.ts'
+import { createDockerCredentials } from './dockerCredentials.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { registriesHandlers } from './handlers.ts'
 import { createRegistries } from './registries.ts'
-import { createRegistryAuthLookup } from './registryLogin.ts'
+import { createRegistryAuthLookup } from './registryAuth.ts'
 import { createRegistryTable } from './registryTable.ts'
 
-export { checkCredentials } from './checkLogin.ts'
-export { getUpdateAuth, getRegistryAuthSource, registryAuthSourceOf, type RegistryAuthSource } from './ownLogin.ts'
+export { checkCredentials } from './checkCredentials.ts'
+export { getUpdateAuth, getRegistryAuthSource, registryAuthSourceOf, type RegistryAuthSource } from './registryAuthSource.ts'
 export type { Registries } from './registries.ts'
-export { decodeRegistryAuth, encodeRegistryAuth } from './registryLogin.ts'
+export { decodeRegistryAuth, encodeRegistryAuth } from './registryAuth.ts'
 
 export function createRegistriesFeature({ store, clusters, deps }: Core) {
   const credentials = createRegistries({

@@ -3,9 +3,9 @@ import { AppError } from '../../../shared/errors.ts'
 import { registrySecret, type RegistryLogin, type RegistrySecret } from '../../../shared/model/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import { toAuthAddress, type DockerCredentials, type CredentialLookup } from './dockerLogins.ts'
+import { toAuthAddress, type DockerCredentials, type CredentialLookup } from './dockerCredentials.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
-import { checkCredentials } from './checkLogin.ts'
+import { checkCredentials } from './checkCredentials.ts'
 import type { StoredRegistry, RegistryTable } from './registryTable.ts'
 
 export interface Registries {

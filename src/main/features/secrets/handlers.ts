@@ -3,7 +3,7 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'
 import { watchObjects } from '../../core/state/watchObjects.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 type Watch = Handlers['secrets']['watch']
 

@@ -3,7 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { deleteObject } from './rawObject.ts'
 

@@ -2,7 +2,7 @@
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { rotateObject } from './rotateObject.ts'
 import type { RotateAction } from './rotationPlan.ts'

@@ -4,7 +4,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
-import type { StepTools, AcceptedAction } from '../../core/actions/accepted.ts'
+import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { killDuringStep } from '../../../testing/lab/killAmid.ts'
+import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
 import {
   atStep,

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { byVersion, nextVersionName } from '../../../shared/swarm/objectVersion.ts'
-import { stackLabel } from '../../core/docker/fields.ts'
+import { stackLabel } from '../../core/docker/fieldSchemas.ts'
 
 export type RotateAction = ActionOf<'secret.rotate' | 'config.rotate'>
 

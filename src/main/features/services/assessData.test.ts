@@ -3,7 +3,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { assessData, dataSettings, mayAffectData, type LastLocation } from './assessData.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import { byId, nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { byId, nodeOf } from '../../../testing/services/swarmFixtures.ts'
 
 const local = (name: string, more: object = {}) => ({
   Type: 'volume',

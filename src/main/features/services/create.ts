@@ -6,7 +6,7 @@ import type { ActionPreview, Consequence } from '../../../shared/model/operation
 import type { Service } from '../../../shared/model/service.ts'
 import type { ServiceDraft, UpdatePolicy } from '../../../shared/model/serviceSpec.ts'
 import { withSetting } from '../../../shared/services/serviceSettings.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'

@@ -1,8 +1,8 @@
 // Finds the nodes that hold a service's current data: the nodes on which its tasks last ran.
 import { z } from 'zod'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseList, parseRecord, text } from '../../core/docker/fields.ts'
+import { parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 
 const taskRecord = z

@@ -10,7 +10,7 @@ import { formatList } from '../../core/actions/consequence.ts'
 import { getServiceData, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
 import type { DataLocation } from './dataLocation.ts'
-import { findEligibleNodes } from './findPlaces.ts'
+import { findEligibleNodes } from './placementChecks.ts'
 import { specFacts } from './specFacts.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>

@@ -6,7 +6,7 @@ import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 

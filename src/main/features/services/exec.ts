@@ -5,13 +5,13 @@ import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { CommandResult, OperationStep } from '../../../shared/model/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import type { AcceptedAction, StepStatus } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { runCommand, type CommandEnd } from '../terminals/index.ts'
-import { loadServiceContext, type ServiceContext } from './scene.ts'
+import { loadServiceContext, type ServiceContext } from './serviceContext.ts'
 
 const MAX_TASK_OUTPUT_BYTES = 64 * 1024
 /** Shared by all tasks of one operation. */

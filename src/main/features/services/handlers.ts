@@ -1,9 +1,9 @@
 // A single service is read from Docker on each request. Lists and watches use the live cluster state.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { getService, inspectService, servicesByName } from '../../core/state/read/services.ts'
-import { maskSharePasswords } from '../../core/state/withoutSharePasswords.ts'
+import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
 import { listServiceTasks } from '../../core/state/read/tasks.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 export function servicesHandlers(clusters: ClusterReader): Handlers['services'] {
   return {

@@ -2,17 +2,17 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionContext } from '../../core/actions/define.ts'
 import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
 import { isNewerVersion } from '../../core/images/newestVersion.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { listTasksOf } from '../../core/state/read/tasksOf.ts'
+import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import type { ImageRule } from '../../core/actions/tools.ts'
 import { checkMajorVersion } from './databaseVersion.ts'
-import { isLive } from './scene.ts'
+import { isLive } from './serviceContext.ts'
 
 type ImageAction = ActionOf<'service.image'>
 

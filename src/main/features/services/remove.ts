@@ -1,15 +1,15 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './scene.ts'
+import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
 import { specFacts } from './specFacts.ts'
 import { defineAction } from '../../core/actions/define.ts'
-import { previewServiceAction } from './scene.ts'
+import { previewServiceAction } from './serviceContext.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 

@@ -9,7 +9,7 @@ import {
   type Service,
 } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -18,8 +18,8 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
 import { checkFloatingDatabase } from './databaseVersion.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
-import { previewServiceAction, type ServiceContext } from './scene.ts'
-import { describeRollingUpdate } from './replacement.ts'
+import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
+import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { specFacts } from './specFacts.ts'
 
 export type RestartAction = ActionOf<'service.restart'>

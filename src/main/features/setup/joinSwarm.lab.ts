@@ -9,7 +9,7 @@ import {
   removeFolder,
   type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { runSetup, findStep, undoSetup } from '../../../testing/setup/programFixture.ts'
+import { runSetup, findStep, undoSetup } from '../../../testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   const folder = freshFolder()

@@ -8,7 +8,7 @@ import {
   removeFolder,
   type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { runSetup, findStep } from '../../../testing/setup/programFixture.ts'
+import { runSetup, findStep } from '../../../testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () => {
   const folder = freshFolder()

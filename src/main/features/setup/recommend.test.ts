@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { MachineFacts } from '../../../shared/model/setup.ts'
-import { recommendAddresses } from './scene.ts'
+import { recommendAddresses } from './runSpec.ts'
 import { recommendManagers, type Candidate } from './recommendManagers.ts'
 
 const GIB = 1024 ** 3

@@ -10,7 +10,7 @@ import {
   findStep,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../testing/setup/programFixture.ts'
+} from '../../../testing/setup/appFixture.ts'
 
 const remedy = (id: string, overrides: Partial<Remedy> = {}): Remedy => ({
   id,

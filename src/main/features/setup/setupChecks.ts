@@ -1,15 +1,15 @@
 // Checks the servers of one setup, and collects the results that its plan needs.
 import type { Setup } from '../../../shared/model/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { MachineChecker } from './check/checking.ts'
+import { MachineChecker } from './check/machineChecker.ts'
 import { readExistingSwarm, type ExistingSwarm } from './check/members.ts'
-import type { CheckContext } from './check/sideBySide.ts'
+import type { CheckContext } from './check/crossChecker.ts'
 import { machinesWithoutSecret } from './choiceSecrets.ts'
 import { MachineHosts } from './machineHosts.ts'
 import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './repairs.ts'
-import { addressesOf, plansOf, type RunSpecInput } from './scene.ts'
-import type { SetupDeps } from './setupParts.ts'
+import { addressesOf, plansOf, type RunSpecInput } from './runSpec.ts'
+import type { SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
 export class SetupChecks {

@@ -1,7 +1,7 @@
 // The saved connection of a new swarm.
 import { endpointWithSecrets } from './choiceSecrets.ts'
 import type { RunSpec } from './setupDocument.ts'
-import { findUnusedName, type SetupDeps } from './setupParts.ts'
+import { findUnusedName, type SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
 /** Saves the first server as a connection, which connects once the swarm exists. */

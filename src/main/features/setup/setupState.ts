@@ -1,11 +1,11 @@
 // The stored document of one setup, and whether the setup is running.
 import { AppError } from '../../../shared/errors.ts'
 import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup.ts'
-import { hasInstanceExited } from '../../core/store/program.ts'
+import { hasInstanceExited } from '../../core/store/processInstance.ts'
 import { secretsOf } from './choiceSecrets.ts'
 import type { MachineRoute } from './machineHosts.ts'
 import type { SetupDocument } from './setupDocument.ts'
-import type { SetupDeps } from './setupParts.ts'
+import type { SetupDeps } from './setupDeps.ts'
 
 export class SetupState {
   readonly id: string

@@ -12,7 +12,7 @@ import {
   runSetup,
   sharedLoginMachine,
   type SetupTestEnv,
-} from '../../../testing/setup/programFixture.ts'
+} from '../../../testing/setup/appFixture.ts'
 import { setupTable } from './setupTable.ts'
 
 let env: SetupTestEnv

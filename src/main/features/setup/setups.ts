@@ -2,14 +2,14 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
-import { watchChanges } from '../../core/jobs/changesOf.ts'
-import { createInstanceId } from '../../core/store/program.ts'
+import { watchChanges } from '../../core/jobs/watchChanges.ts'
+import { createInstanceId } from '../../core/store/processInstance.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { ChoicesPatch } from './choices.ts'
-import { deleteFinishedCredentials } from './doneLogins.ts'
+import { deleteFinishedCredentials } from './credentialCleanup.ts'
 import { emptyDocument, type SetupDocument } from './setupDocument.ts'
-import { findUnusedName, type SetupDeps } from './setupParts.ts'
+import { findUnusedName, type SetupDeps } from './setupDeps.ts'
 import { SetupSession } from './setupSession.ts'
 
 const WATCH_THROTTLE_MS = 100

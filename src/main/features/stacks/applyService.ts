@@ -10,9 +10,9 @@ import { engineRequest, getDockerMessage, rawRequest } from '../../core/docker/e
 import { getUpdateAuth } from '../registries/index.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
-import type { DesiredService } from './heldPlans.ts'
+import type { DesiredService } from './pendingPlans.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { getCredentialSource } from './keepsLogin.ts'
+import { getCredentialSource } from './serviceCredentials.ts'
 import { parseLiveService, type LiveService } from './liveStack.ts'
 
 export interface ApplyServiceOptions {

@@ -1,7 +1,7 @@
 // How a plan compares a service: which fields differ, how they are shown, and whether tasks restart.
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { canonicalizeSpec } from '../services/canonical.ts'
+import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'
 import { digestsOf, findDrift, diffFields } from '../services/fieldDiff.ts'
 import type { LiveService } from './liveStack.ts'
 import { withPath } from '../../../shared/util/json.ts'

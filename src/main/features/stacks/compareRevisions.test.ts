@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { renderForDiff } from '../../core/compose/export/writtenAlike.ts'
-import { liveService, type LiveStack } from '../../core/compose/export/liveRecords.ts'
+import { renderForDiff } from '../../core/compose/export/renderForDiff.ts'
+import { liveService, type LiveStack } from '../../core/compose/export/liveSchemas.ts'
 import { loadStackRequests, compareRequests } from './compareRevisions.ts'
-import { canonicalizeSpec } from '../services/canonical.ts'
-import { findStackDrift } from './driftOfStack.ts'
+import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'
+import { findStackDrift } from './stackDrift.ts'
 import { digestsOf } from '../services/fieldDiff.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { serviceFields } from '../services/serviceFields.ts'
-import { findLiveRevisions } from './standingDeploys.ts'
+import { findLiveRevisions } from './liveRevisions.ts'
 
 const source = (text: string, files: Record<string, string> = {}, env: Record<string, string> = {}) => ({
   files: Object.entries({ 'stack.yml': text, ...files }).map(([path, content]) => ({

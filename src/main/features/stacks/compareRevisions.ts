@@ -5,8 +5,8 @@ import { loadStack } from '../../core/compose/loadStack.ts'
 import { stackRequests, type Json, type StackRequests } from '../../core/compose/stackRequests.ts'
 import { canonicalizeSpec, diffFields, serviceFields, type Fields, type FieldValue } from '../services/index.ts'
 import { recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
-import { networkFields } from './networkItems.ts'
-import { findDesiredVolumes } from './wantedVolumes.ts'
+import { networkFields } from './planNetworks.ts'
+import { findDesiredVolumes } from './desiredVolumes.ts'
 
 /** Both revisions are converted for the latest API version. Each plan records what applied at deploy time. */
 const apiVersion = '1.51'

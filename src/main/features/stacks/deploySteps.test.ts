@@ -2,7 +2,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, expect, it } from 'vitest'
 import { getPath } from '../../../shared/util/json.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import type { StepStatus, StepTools } from '../../core/actions/accepted.ts'
+import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import {
   fakeEngine,
   type FakeEngine,
@@ -11,7 +11,7 @@ import {
 } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { runDeploySteps } from './deploySteps.ts'
-import type { PendingPlan, DesiredService } from './heldPlans.ts'
+import type { PendingPlan, DesiredService } from './pendingPlans.ts'
 import { parseLiveService } from './liveStack.ts'
 
 const spec = (name: string, port: number | null, replicas = 0): Json => ({

@@ -1,12 +1,12 @@
 // Deploys in the same order as the Docker CLI: networks, secrets and configs, services, then pruning.
 // Independent steps run in parallel, and each service is watched for convergence while later ones are sent.
 import { AppError } from '../../../shared/errors.ts'
-import type { StepStatus, StepTools } from '../../core/actions/accepted.ts'
+import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
 import { followService, createBatchReader } from '../../core/actions/followService.ts'
-import type { Follower, FollowStatus } from '../../core/actions/sighting.ts'
+import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import {
   retryRequest,
   runSteps,
@@ -23,11 +23,11 @@ import { fillVolume } from '../storage/index.ts'
 import { applyObject, createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
 import type { NetworkNames } from '../services/index.ts'
-import type { PendingPlan, DesiredObject, DesiredService } from './heldPlans.ts'
-import { getCredentialSource } from './keepsLogin.ts'
+import type { PendingPlan, DesiredObject, DesiredService } from './pendingPlans.ts'
+import { getCredentialSource } from './serviceCredentials.ts'
 import { type LiveService, networkNames, readLiveSwarm } from './liveStack.ts'
 import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './portHandover.ts'
-import type { DeployRecorder } from './recorded.ts'
+import type { DeployRecorder } from './recordDeploy.ts'
 
 /**
  * Stops sending after the first error, and reports which steps were applied.

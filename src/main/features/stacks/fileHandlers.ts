@@ -6,7 +6,7 @@ import { adaptStack } from '../../core/compose/adapt/adaptStack.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
-import { withInheritedVariables, type RevisionStores } from './earlierVariables.ts'
+import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
 import type { ShareProfiles } from '../storage/index.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'readFolder' | 'readGit'>

@@ -2,11 +2,11 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { exportLive } from '../../core/compose/export/readLive.ts'
+import { exportLive } from '../../core/compose/export/readLiveStack.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { servicesByName } from '../../core/state/read/services.ts'
 import { getStack, listStacks } from '../../core/state/stacks.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
 import type { StackPlanHandlers } from './planHandlers.ts'
 

@@ -1,7 +1,7 @@
 // The swarm has its own `host` network, with an ID that GET /networks never lists.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { canonicalizeSpec } from '../services/canonical.ts'
+import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'
 import { networkNames, readLiveSwarm } from './liveStack.ts'
 
 const { signal } = new AbortController()

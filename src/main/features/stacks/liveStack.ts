@@ -3,11 +3,11 @@ import { z } from 'zod'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../core/state/read/unlistedNetworks.ts'
 import { getPath, listOf as itemsOf, recordOf, textOf } from '../../../shared/util/json.ts'
-import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './sentAgain.ts'
-import { flag, labelMap, list, parseList, parseRecord, stackOf, text } from '../../core/docker/fields.ts'
+import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployEffect.ts'
+import { flag, labelMap, list, parseList, parseRecord, stackOf, text } from '../../core/docker/fieldSchemas.ts'
 
 export interface LiveService {
   readonly id: string

@@ -2,7 +2,7 @@
 import type { Engine } from '../../core/docker/engine.ts'
 import { resolveImage, unresolvedImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { forEachConcurrent } from '../../core/jobs/several.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 
 /** Per image. Docker itself waits much longer for an unresponsive registry. */
 const LOOKUP_TIMEOUT_MS = 15_000

@@ -8,14 +8,14 @@ import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
 import { shouldResolveImage } from '../../core/compose/convert/updateSpec.ts'
 import { type StackRequests, stackRequests } from '../../core/compose/stackRequests.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseList, parseRecord } from '../../core/docker/fields.ts'
+import { parseList, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { findComposeKey } from './declaredPlaces.ts'
-import { findPortsInUse } from './findHeldPorts.ts'
+import { findComposeKey } from './findDeclaration.ts'
+import { findPortsInUse } from './findPortsInUse.ts'
 import { checkSharePasswords, findHiddenDatabaseMounts } from './findMountProblems.ts'
 import {
   findCronjobLabels,
@@ -29,7 +29,7 @@ import {
   findModeChanges,
   findLongNames,
   findSharedNames,
-} from './findOthers.ts'
+} from './planChecks.ts'
 import {
   assessData,
   getAssignedPorts,
@@ -40,23 +40,23 @@ import {
   publishedPorts,
   type AssessmentDeps,
 } from '../services/index.ts'
-import type { PendingPlan } from './heldPlans.ts'
-import { findMovedTags, findRevisionImages, withImages } from './imagesThen.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+import { findMovedTags, findRevisionImages, withImages } from './revisionImages.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { type LiveSwarm, readLiveSwarm } from './liveStack.ts'
-import type { NodeQuery, NodeInspection } from './lookAtNodes.ts'
+import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
-import { planNetworks } from './networkItems.ts'
-import { planObjects } from './objectItems.ts'
+import { planNetworks } from './planNetworks.ts'
+import { planObjects } from './planObjects.ts'
 import { toDockerService, planOrphanedService, planServices, specChanges } from './planServices.ts'
 import { findPortCycles } from './portHandover.ts'
-import { withCurrentReplicas, type AutoscaledServices } from './presentReplicas.ts'
+import { withCurrentReplicas, type AutoscaledServices } from './autoscaledReplicas.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import { secretFilesOf } from './secretFiles.ts'
-import { getDeployedDigests, findLiveRevisions } from './standingDeploys.ts'
+import { getDeployedDigests, findLiveRevisions } from './liveRevisions.ts'
 import { planVolumeFiles } from './volumeFiles.ts'
-import { planVolumes } from './volumeItems.ts'
-import { findDesiredVolumes } from './wantedVolumes.ts'
+import { planVolumes } from './planVolumes.ts'
+import { findDesiredVolumes } from './desiredVolumes.ts'
 
 export interface PlanOptions {
   readonly connectionId: string

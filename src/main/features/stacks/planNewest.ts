@@ -1,6 +1,6 @@
 // Reads and plans the newest commit of the repository that a stack was deployed from.
 import { AppError } from '../../../shared/errors.ts'
-import { renameFileObject } from '../../../shared/compose/newNameInFile.ts'
+import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
 import {
   lastReadFromGit,
   type GitLocation,
@@ -8,11 +8,11 @@ import {
   type StackSource,
 } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { withInheritedVariables } from './earlierVariables.ts'
+import { withInheritedVariables } from './inheritedVariables.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { fetchNewestFiles, type NewestFiles } from './files/newestFiles.ts'
 import { readRepository } from './files/readRepository.ts'
-import type { PendingPlan } from './heldPlans.ts'
+import type { PendingPlan } from './pendingPlans.ts'
 import { planSource, type PlanRequest, type PlanContext } from './planSource.ts'
 import type { StoredRevision } from './revisionTable.ts'
 

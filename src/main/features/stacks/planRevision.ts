@@ -1,8 +1,8 @@
 // Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../shared/model/stack.ts'
-import { withInheritedVariables } from './earlierVariables.ts'
-import type { PendingPlan } from './heldPlans.ts'
+import { withInheritedVariables } from './inheritedVariables.ts'
+import type { PendingPlan } from './pendingPlans.ts'
 import { planSource, type PlanContext } from './planSource.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from './stackTools.ts'

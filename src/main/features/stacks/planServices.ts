@@ -16,12 +16,12 @@ import {
   type NetworkNames,
 } from '../services/index.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import type { DesiredService } from './heldPlans.ts'
+import type { DesiredService } from './pendingPlans.ts'
 import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
-import { hasNewerCredentials, keepsCredentials } from './keepsLogin.ts'
+import { hasNewerCredentials, keepsCredentials } from './serviceCredentials.ts'
 import { type LiveService, networkNames, type LiveSwarm } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
-import { getRedeployEffect } from './sentAgain.ts'
+import { getRedeployEffect } from './redeployEffect.ts'
 
 /** @param hasLogin whether Swarmdeck last deployed the service with these credentials, or null if unknown */
 export function planServices(

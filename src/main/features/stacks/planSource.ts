@@ -7,20 +7,20 @@ import type {
   StackPlan,
   StackSource,
 } from '../../../shared/model/stack.ts'
-import { engineName } from '../../core/compose/convert/converting.ts'
-import { loadInWorker } from '../../core/compose/loadApart.ts'
+import { engineName } from '../../core/compose/convert/convertContext.ts'
+import { loadInWorker } from '../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { findDeclaration } from './declaredPlaces.ts'
-import { maskItems, findSecretValues } from './filledIn.ts'
-import { assertNoLostVariables, type LostVariables } from './earlierVariables.ts'
-import type { PendingPlan } from './heldPlans.ts'
+import { findDeclaration } from './findDeclaration.ts'
+import { maskItems, findSecretValues } from './maskVariables.ts'
+import { assertNoLostVariables, type LostVariables } from './inheritedVariables.ts'
+import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { makePlan } from './makePlan.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import { toStoredSource } from './secretFiles.ts'
-import { matchesFingerprint } from './secretMarks.ts'
+import { matchesFingerprint } from './secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from './stackTools.ts'
 
 export interface PlanRequest {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import type { DesiredService } from './heldPlans.ts'
+import type { DesiredService } from './pendingPlans.ts'
 import { parseLiveService } from './liveStack.ts'
 import { findPortCycles, groupInPortOrder } from './portHandover.ts'
 

@@ -4,7 +4,7 @@ import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { portsConflict, publishedPorts } from '../services/index.ts'
-import type { DesiredService } from './heldPlans.ts'
+import type { DesiredService } from './pendingPlans.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 
 type ServiceUpdate = Pick<DesiredService, 'name' | 'spec' | 'live'>

@@ -1,7 +1,7 @@
 // Removing a stack whose objects are partly used by other services.
 import { afterEach, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { removeStack, type RemoveStackAction } from './removeStack.ts'

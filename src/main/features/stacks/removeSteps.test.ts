@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'

@@ -1,11 +1,11 @@
 // Rolls back to an earlier revision, using the plan that the user reviewed or else a new plan.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { PendingPlan } from './heldPlans.ts'
+import type { PendingPlan } from './pendingPlans.ts'
 import { planRevision } from './planRevision.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { deployPlan } from './deployStack.ts'
 import type { StackActionTools } from './tools.ts'
 

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { stackPlan, stackRevision, stackSource, type StackRevision } from '../../../shared/model/stack.ts'
-import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 
 export const revisionDocument = z.object({

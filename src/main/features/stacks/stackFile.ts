@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
-import { labelMap, stackOf } from '../../core/docker/fields.ts'
+import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type {
@@ -13,7 +13,7 @@ import type {
   StackFileTools,
   StaleFileWarning,
 } from '../../core/actions/tools.ts'
-import { prepareStackFileChange, saveChangedFile, type FileChange } from './changeInFile.ts'
+import { prepareStackFileChange, saveChangedFile, type FileChange } from './stackFileChange.ts'
 import type { StackActionTools } from './tools.ts'
 import type { StackTools } from './stackTools.ts'
 

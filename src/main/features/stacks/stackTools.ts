@@ -4,11 +4,11 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUses.ts'
 import type { LastLocation } from '../services/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
-import type { PendingPlans } from './heldPlans.ts'
-import type { NodeQuery, NodeInspection } from './lookAtNodes.ts'
-import type { AutoscaledServices } from './presentReplicas.ts'
+import type { PendingPlans } from './pendingPlans.ts'
+import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
+import type { AutoscaledServices } from './autoscaledReplicas.ts'
 import type { StoredRevision, RevisionTable } from './revisionTable.ts'
-import type { SecretFingerprints } from './secretMarks.ts'
+import type { SecretFingerprints } from './secretFingerprints.ts'
 
 export interface StackTools {
   readonly plans: PendingPlans

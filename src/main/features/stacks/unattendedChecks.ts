@@ -7,7 +7,7 @@ import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { checkFloatingDatabase, checkMajorVersion, type FieldDigests } from '../services/index.ts'
-import type { PendingPlan, DesiredService } from './heldPlans.ts'
+import type { PendingPlan, DesiredService } from './pendingPlans.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'

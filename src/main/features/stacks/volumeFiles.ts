@@ -6,7 +6,7 @@ import { formatList } from '../../core/actions/consequence.ts'
 import { folderLabel } from '../../core/compose/adapt/names.ts'
 import type { FillVolumeOptions } from '../storage/index.ts'
 import { findEligibleNodes } from '../services/index.ts'
-import type { DesiredService } from './heldPlans.ts'
+import type { DesiredService } from './pendingPlans.ts'
 import type { VolumesByNode } from '../../core/actions/tools.ts'
 
 export interface VolumeFill extends FillVolumeOptions {

@@ -8,7 +8,7 @@ import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/ta
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { describeFileChanges, downScript, parseRemovedPaths, parseKeptPaths, unpackScript, upScript } from './composeScript.ts'
 import type { ComposeCli } from './findCompose.ts'
-import { mountsFile, createProjectBundle, keepListFile } from './project.ts'
+import { mountsFile, createProjectBundle, keepListFile } from './projectBundle.ts'
 
 const { signal } = new AbortController()
 const busybox = '/bin/busybox'

@@ -3,8 +3,8 @@
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { isComposeV1, type ComposeCli } from './findCompose.ts'
-import { temporaryConfigLines } from './lentLogins.ts'
-import { mountsFile, keepListFile, type ProjectBundle } from './project.ts'
+import { temporaryConfigLines } from './temporaryCredentials.ts'
+import { mountsFile, keepListFile, type ProjectBundle } from './projectBundle.ts'
 
 /** Sets `$d` to the project's private folder. It must be stable, because relative mounts point into it. */
 export const projectFolderLine = (project: string): string =>

@@ -3,8 +3,8 @@ import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { downScript, unpackScript, upScript } from './composeScript.ts'
 import { findCompose } from './findCompose.ts'
-import { createProjectBundle } from './project.ts'
-import { listProjects } from './projects.ts'
+import { createProjectBundle } from './projectBundle.ts'
+import { listProjects } from './listProjects.ts'
 
 const { signal } = new AbortController()
 const toOutput = (facts: Readonly<Record<string, string | undefined>>): string =>

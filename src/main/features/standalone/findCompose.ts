@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 
 export interface ComposeCli {
   readonly shell: Shell

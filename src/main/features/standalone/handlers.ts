@@ -4,10 +4,10 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
 import { findCompose, type ComposeCli } from './findCompose.ts'
-import { inspectRemoteProject } from './lookThere.ts'
-import { createProjectBundle, type ProjectBundle } from './project.ts'
-import { listProjects } from './projects.ts'
-import type { ClusterReader } from '../../core/state/readClusters.ts'
+import { inspectRemoteProject } from './inspectRemoteProject.ts'
+import { createProjectBundle, type ProjectBundle } from './projectBundle.ts'
+import { listProjects } from './listProjects.ts'
+import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 export interface StandaloneDeps {
   readonly clusters: ClusterReader

@@ -4,7 +4,7 @@ import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import { ExpiringStore } from '../images/index.ts'
 import { standaloneHandlers } from './handlers.ts'
-import type { ProjectBundle } from './project.ts'
+import type { ProjectBundle } from './projectBundle.ts'
 import type { ProjectTools } from './tools.ts'
 import { standaloneActions } from './actions.ts'
 

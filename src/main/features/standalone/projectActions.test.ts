@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { createProjectBundle } from './project.ts'
+import { createProjectBundle } from './projectBundle.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'

@@ -14,13 +14,13 @@ import {
   upScript,
 } from './composeScript.ts'
 import { findCompose, type ComposeCli } from './findCompose.ts'
-import { findSavedCredentials, buildTemporaryConfig } from './lentLogins.ts'
-import { listProjects } from './projects.ts'
+import { findSavedCredentials, buildTemporaryConfig } from './temporaryCredentials.ts'
+import { listProjects } from './listProjects.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { createLineSplitter, streamOutput } from '../../core/actions/whileSpeaking.ts'
+import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
 import type { ProjectTools } from './tools.ts'
 
 /** All work happens in the steps. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` if the files expired. */

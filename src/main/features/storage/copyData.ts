@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountFailure.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
-import type { VolumeSpec } from './volumeVerbs.ts'
+import type { VolumeSpec } from './volumeApi.ts'
 
 /** Identifies copy containers that were left behind by a crash. */
 export const copyLabel = 'swarmdeck.volume-copy'

@@ -3,12 +3,12 @@ import { Readable } from 'node:stream'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { removeContainer, createContainer } from '../../core/containers/makeContainer.ts'
+import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
 import { memoryFile, createTarStream } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { copyLabel } from './copyData.ts'
-import { createVolume, type VolumeSpec } from './volumeVerbs.ts'
+import { createVolume, type VolumeSpec } from './volumeApi.ts'
 
 export interface FillVolumeOptions {
   readonly volume: VolumeSpec

@@ -4,7 +4,7 @@ import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { groupVolumes } from './groupVolumes.ts'
 import { groupByVolume, volumeMounts } from './serviceMounts.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
-import { passwordFingerprint } from './passwordMark.ts'
+import { passwordFingerprint } from './passwordFingerprint.ts'
 
 const mountsIn = (services: readonly unknown[]) => groupByVolume(services.flatMap(volumeMounts))
 const volume = (

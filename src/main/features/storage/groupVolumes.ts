@@ -2,8 +2,8 @@
 import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
-import { stackOf } from '../../core/docker/fields.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountFailure.ts'
+import { stackOf } from '../../core/docker/fieldSchemas.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
 import type { MountingService, ServiceMounts } from './serviceMounts.ts'
 

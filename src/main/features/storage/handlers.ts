@@ -5,13 +5,13 @@ import type { Share, ShareTest } from '../../../shared/model/share.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listNfsExports } from './exportList.ts'
+import { listNfsExports } from './nfsExports.ts'
 import { failedMountsOf } from './groupVolumes.ts'
 import { readVolumes } from './readVolumes.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { ShareProfiles } from './shareProfiles.ts'
 import { testShare } from './shareTest/testShare.ts'
-import { findHelperImage } from './smallImage.ts'
+import { findHelperImage } from './helperImage.ts'
 
 interface VolumeHandlerDeps {
   readonly clusters: Clusters

@@ -10,16 +10,16 @@ import { storageActions } from './actions.ts'
 export { fillVolume, type FillVolumeOptions } from './fillVolume.ts'
 export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
-export { resolveVolume } from './mountWish.ts'
+export { resolveVolume } from './resolveVolume.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './moveService.ts'
 export { checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
-export { passwordFingerprint } from './passwordMark.ts'
+export { passwordFingerprint } from './passwordFingerprint.ts'
 export { pinStore, type PinStore } from './pinStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
 export { assertNotMounted } from './removeVolumes.ts'
 export { groupByVolume, readServiceMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
-export { getVolumeLocation, compareLocations, type DriverConfig } from './sharePlace.ts'
+export { getVolumeLocation, compareLocations, type DriverConfig } from './volumeLocation.ts'
 export type { ShareProfiles } from './shareProfiles.ts'
 export {
   returnToNode,
@@ -29,7 +29,7 @@ export {
   suspendRecovery,
   type StoppedService,
 } from './stopServices.ts'
-export { resolveNodes, readVolumeUsage, type VolumeInstance, type VolumeUsage } from './storageScene.ts'
+export { resolveNodes, readVolumeUsage, type VolumeInstance, type VolumeUsage } from './volumeUsage.ts'
 export {
   createVolume,
   listVolumeContainers,
@@ -37,7 +37,7 @@ export {
   inspectVolume,
   type VolumeContainer,
   type VolumeSpec,
-} from './volumeVerbs.ts'
+} from './volumeApi.ts'
 
 interface StorageFeatureDeps {
   readonly tools: GetTools

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../../shared/actions/storage.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import {
   fakeEngine,
@@ -13,7 +13,7 @@ import {
   type FakeResponse,
 } from '../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { manager } from '../../../testing/services/sceneFixture.ts'
+import { manager } from '../../../testing/services/swarmFixtures.ts'
 import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { migrateVolume } from './migrateVolume.ts'

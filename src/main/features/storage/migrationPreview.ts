@@ -6,7 +6,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/consequen
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
 import { movedSpec } from './moveService.ts'
-import { getVolumeLocation } from './sharePlace.ts'
+import { getVolumeLocation } from './volumeLocation.ts'
 
 /** Throws the same errors as `planMigration`. */
 export async function previewMigration(action: MigrateAction, context: ActionContext): Promise<PreviewBody> {

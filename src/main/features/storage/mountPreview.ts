@@ -6,10 +6,10 @@ import { commandLine } from '../../../shared/actions/index.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
 import { describeRollingUpdate, loadServiceContext, specFacts, type ServiceContext } from '../services/index.ts'
-import { resolveVolume } from './mountWish.ts'
+import { resolveVolume } from './resolveVolume.ts'
 import { mountAt, mountedSpec, unmountedSpec, type MountAction, type UnmountAction } from './mountVolume.ts'
-import type { VolumeUsage } from './storageScene.ts'
-import { isSameVolume, type VolumeSpec } from './volumeVerbs.ts'
+import type { VolumeUsage } from './volumeUsage.ts'
+import { isSameVolume, type VolumeSpec } from './volumeApi.ts'
 
 /** Throws the same errors as `mountVolume`. */
 export async function previewMount(action: MountAction, context: ActionContext): Promise<PreviewBody> {

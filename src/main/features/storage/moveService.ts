@@ -2,18 +2,18 @@
 import { z } from 'zod'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, StackFileResult } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import type { FollowStatus } from '../../core/actions/sighting.ts'
+import type { FollowStatus } from '../../core/actions/follower.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/index.ts'
 import { readServiceMounts } from './serviceMounts.ts'
-import type { VolumeSpec } from './volumeVerbs.ts'
+import type { VolumeSpec } from './volumeApi.ts'
 
 export interface VolumeMove {
   readonly from: string

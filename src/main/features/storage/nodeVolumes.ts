@@ -4,10 +4,10 @@ import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/ask.ts'
-import { readDiskUsage } from '../../core/docker/diskUse.ts'
-import { list, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fields.ts'
-import { passwordFingerprint } from './passwordMark.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { readDiskUsage } from '../../core/docker/diskUsage.ts'
+import { list, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { passwordFingerprint } from './passwordFingerprint.ts'
 
 const stringMap = z
   .record(z.string(), z.string())

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { LastLocation } from '../services/index.ts'
 import type { Pin } from '../../core/actions/tools.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
 
 const strings = z.array(z.string())
 const json = z.string().transform((text): unknown => JSON.parse(text))

@@ -1,11 +1,11 @@
 // The last step of a migration: removes the old volume from a node once its last container has exited.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { assertNotMounted } from './removeVolumes.ts'
-import { removeVolume } from './volumeVerbs.ts'
+import { removeVolume } from './volumeApi.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const MAX_ATTEMPTS = 30

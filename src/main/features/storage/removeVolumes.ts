@@ -6,13 +6,13 @@ import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { checkReachability } from '../nodes/index.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { resolveNodes } from './storageScene.ts'
-import { runBatch } from '../../core/actions/takeEach.ts'
-import { listVolumeContainers, removeVolume, inspectVolume } from './volumeVerbs.ts'
+import { resolveNodes } from './volumeUsage.ts'
+import { runBatch } from '../../core/actions/runBatch.ts'
+import { listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.ts'
 
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 

@@ -4,8 +4,8 @@ import type { VolumeService } from '../../../shared/model/volume.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { collectFromServices } from '../../core/state/read/rawServices.ts'
-import { list, parseRecord, stackOf, text } from '../../core/docker/fields.ts'
-import { passwordFingerprint } from './passwordMark.ts'
+import { list, parseRecord, stackOf, text } from '../../core/docker/fieldSchemas.ts'
+import { passwordFingerprint } from './passwordFingerprint.ts'
 
 const stringMap = z
   .record(z.string(), z.string())

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import { evaluateRules } from '../alerts/observe.ts'
-import { defaultAlertRules } from '../alerts/startingRules.ts'
+import { evaluateRules } from '../alerts/evaluateRules.ts'
+import { defaultAlertRules } from '../alerts/defaultRules.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import {

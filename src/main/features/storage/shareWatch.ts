@@ -3,7 +3,7 @@ import type { MountedShare } from '../../../shared/model/share.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Log } from '../../core/deps.ts'
-import { Semaphore } from '../../core/jobs/slots.ts'
+import { Semaphore } from '../../core/jobs/semaphore.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../core/state/health/shareMounts.ts'
 

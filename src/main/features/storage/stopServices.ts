@@ -1,7 +1,7 @@
 // All code that temporarily stops a service uses these steps, so that it restarts on the nodes with its data.
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ContainerProcess } from '../../../shared/model/process.ts'
-import { requestJson } from '../../core/docker/ask.ts'
-import { parseRecord } from '../../core/docker/fields.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { TaskContainer } from './taskContainer.ts'
 
 const columns = '-eo pid,uid,rss,etimes,cputime,args'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import type { ServiceContext } from '../services/scene.ts'
-import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import type { ServiceContext } from '../services/serviceContext.ts'
+import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { previewReplacement } from './replaceTask.ts'
 
 function createContext(service: Service, template: Record<string, unknown> = {}): ServiceContext {

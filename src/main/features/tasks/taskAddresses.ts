@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { list, parseRecord, text } from '../../core/docker/fields.ts'
+import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const attached = z.object({
   NetworksAttachments: list(

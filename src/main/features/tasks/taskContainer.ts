@@ -1,9 +1,9 @@
 // Looks up a task on a manager, then connects to the Docker Engine on the node that has its container.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { flag, parseRecord } from '../../core/docker/fields.ts'
+import { flag, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'

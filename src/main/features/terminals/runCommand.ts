@@ -7,11 +7,11 @@ import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { demultiplex, execInContainer } from '../../core/docker/execIn.ts'
+import { demultiplex, execInContainer } from '../../core/docker/containerExec.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { inspectExec } from './place.ts'
+import { inspectExec } from './terminalBackend.ts'
 import { stopCommandScript } from './shellScripts.ts'
 
 const REQUEST_TIMEOUT_MS = 20_000

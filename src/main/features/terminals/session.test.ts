@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { afterAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
-import { createNodeBackend, type TerminalBackend, type Pty } from './place.ts'
+import { createNodeBackend, type TerminalBackend, type Pty } from './terminalBackend.ts'
 import { Session } from './session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'session-'))

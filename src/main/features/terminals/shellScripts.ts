@@ -1,7 +1,7 @@
 // Scripts that start, inspect and stop a terminal's shell. They use only POSIX sh, so they work in minimal containers.
 // The start script passes through the user's login shell, so it must be one line without single quotes or `!`.
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
-import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
 /** The details that a shell reports in its handshake. */

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useActionDialog } from './useAct.tsx'
+import { useActionDialog } from './useActionDialog.tsx'
 import { getRequiredAccess, useBlocked } from './useBlocked.ts'
 
 export interface ActionButtonProps {

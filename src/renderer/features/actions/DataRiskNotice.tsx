@@ -7,7 +7,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import { dataRiskDetails, type DataRisk } from '../../../shared/model/dataRisk.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 
 export interface DataConsent {
   readonly risks: readonly DataRisk[]

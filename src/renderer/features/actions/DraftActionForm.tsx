@@ -3,7 +3,7 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm, type ActionFormProps } from './ActionForm.tsx'
-import { placeholderAction } from './unasked.ts'
+import { placeholderAction } from './placeholderAction.ts'
 
 const TYPING_DELAY_MS = 250
 

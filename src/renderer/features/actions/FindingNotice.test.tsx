@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { FindingNotice } from './FindingNotice.tsx'
 
 it('shows a matching finding with its cause and remedy, and no findings about other objects', async () => {

@@ -4,7 +4,7 @@ import { useClusterSelect } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'
 import classes from './FindingNotice.module.css'
-import { capitalize } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']

@@ -2,7 +2,7 @@
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from './ActionForm.tsx'
-import { provisionalTitle } from './actionWords.ts'
+import { provisionalTitle } from './actionLabels.ts'
 import { withoutFrom } from './withoutFrom.ts'
 
 export interface PreviewDialogProps {

@@ -5,9 +5,9 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from './ActionForm.tsx'
-import { groupName, targetOf } from './actionWords.ts'
+import { groupName, targetOf } from './actionLabels.ts'
 import { parseReplicas } from './replicasField.ts'
-import { useScaleBack } from './useBackAt.tsx'
+import { useScaleBack } from './useScaleBack.tsx'
 import { withoutFrom } from './withoutFrom.ts'
 
 type Scale = Extract<ActionInput, { readonly kind: 'service.scale' }>

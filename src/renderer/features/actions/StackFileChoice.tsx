@@ -6,7 +6,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import classes from './StackFileChoice.module.css'
 
 const ChangedLines = lazy(async () => ({
-  default: (await import('../stacks/editor/ChangedLines.tsx')).UnifiedDiff,
+  default: (await import('../stacks/editor/UnifiedDiff.tsx')).UnifiedDiff,
 }))
 
 export interface StackFileChoiceProps {

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
-import { allStacksRequiredMessage } from '../../../shared/access/stackParts.ts'
+import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import { getAffectedResources, getRequiredRole, type ActionInput, type ActionKind } from '../../../shared/actions/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'

@@ -12,7 +12,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { useSecretStorageNote } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 

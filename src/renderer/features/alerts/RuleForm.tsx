@@ -7,7 +7,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
-import { FINDING_LABELS, selfLabels } from './ruleWords.ts'
+import { FINDING_LABELS, selfLabels } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {

@@ -6,8 +6,8 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { alertRulesQuery, keys } from '../../api/queries.ts'
 import { useLatest, type Latest } from '../../api/useLatest.ts'
-import { notifyError } from '../connections/tellFailure.ts'
-import { useStacksBlock } from '../people/useOwnStacks.ts'
+import { notifyError } from '../connections/notifyError.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
 
 export function useAlerts(): Latest<Alert[]> {
   const client = useClient()

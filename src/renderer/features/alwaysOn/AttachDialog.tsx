@@ -9,8 +9,8 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import type { Send } from '../../ui/form/useFormState.ts'
 import { emptyForm, formOf, readForm } from '../connections/connectionForm.ts'
 import { EndpointFields } from '../connections/EndpointFields.tsx'
-import { VerifyHostKeyDialog } from '../connections/FirstContactDialog.tsx'
-import { useSecretStorageNote } from '../connections/secretsKept.ts'
+import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { useEndpointForm } from '../connections/useEndpointForm.ts'
 
 interface AttachDialogProps {

@@ -10,8 +10,8 @@ import { FactList } from '../../ui/FactList.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
-import { notifyError } from '../connections/tellFailure.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { notifyError } from '../connections/notifyError.ts'
 import classes from './AlwaysOn.module.css'
 
 export const HEARTBEAT_KEY = ['heartbeat'] as const

@@ -4,9 +4,9 @@ import { IconDeviceLaptop, IconServer } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
-import { useActiveHost } from '../../api/shownHost.ts'
-import { useCanAttachHost } from './useMayAttach.ts'
-import { useSwitchHost } from './useShow.ts'
+import { useActiveHost } from '../../api/activeHost.ts'
+import { useCanAttachHost } from './useCanAttachHost.ts'
+import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
 
 export function HostBar() {

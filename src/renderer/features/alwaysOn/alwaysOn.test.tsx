@@ -3,8 +3,8 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
-import { RuleHostStatus } from '../automation/RunsOn.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { RuleHostStatus } from '../automation/RuleHostStatus.tsx'
 import { MoveClusters } from './MoveClusters.tsx'
 
 const plan: AlwaysOnMove = {

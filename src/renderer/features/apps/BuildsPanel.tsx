@@ -10,9 +10,9 @@ import { formatSeconds } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { buildStatus } from './appWords.ts'
+import { buildStatus } from './appDisplay.ts'
 
 export interface BuildsPanelProps {
   readonly apps: readonly App[]

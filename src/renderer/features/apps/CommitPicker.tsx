@@ -5,10 +5,10 @@ import { useEffect } from 'react'
 import type { App, RepositoryCommit, RepositoryRefs } from '../../../shared/model/app.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './CommitPicker.module.css'
-import { findBuiltVersion, currentVersion } from './appWords.ts'
+import { findBuiltVersion, currentVersion } from './appDisplay.ts'
 
 export interface CommitSuggestions {
   readonly commits: readonly RepositoryCommit[]

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { AppPage } from './AppPage.tsx'
 

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
 import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { NetworksField } from './NetworksField.tsx'
 
 const networks = [

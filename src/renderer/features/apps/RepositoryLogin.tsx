@@ -8,7 +8,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validIf } from '../../ui/form/validation.ts'
-import { useSecretStorageNote } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import classes from './Apps.module.css'
 
 export interface RepositoryLoginProps {

@@ -6,8 +6,8 @@ import type { App, AppBuild, AppCommits } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../api/cluster.ts'
 import { appBuildsQuery, appCommitsQuery, keys } from '../../api/queries.ts'
-import { useActionDialog } from '../actions/useAct.tsx'
-import { notifyError } from '../connections/tellFailure.ts'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { notifyError } from '../connections/notifyError.ts'
 
 const none: readonly never[] = []
 

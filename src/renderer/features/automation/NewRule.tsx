@@ -2,13 +2,13 @@
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { ActionDialog } from '../actions/useAct.tsx'
+import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'
 import { Autofocus, EditRule, RULE_DIALOG_WIDTH } from './EditRule.tsx'
 import type { RuleChoice } from './ruleChoices.ts'
-import { RuleName } from './useLater.tsx'
-import { InitialTrigger } from './useWhen.ts'
+import { RuleName } from './useSaveAsRule.tsx'
+import { InitialTrigger } from './useTrigger.ts'
 
 interface NewRuleProps {
   readonly cluster: ClusterSnapshot

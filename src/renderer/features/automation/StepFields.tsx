@@ -6,7 +6,7 @@ import { runsToCompletion } from '../../../shared/model/service.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
-import { searchableSelectProps } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import { SpaceChoices } from '../images/SpaceChoices.tsx'
 import { isScalable, nodeOptions, stacksOf } from './ruleChoices.ts'
 import {

@@ -4,14 +4,14 @@ import type { AutomationState } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { Dash } from '../../ui/Dash.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import classes from './Automation.module.css'
-import { formatDay, formatTimeUntil, stateOf, describeTrigger } from './whenWords.ts'
+import { formatDay, formatTimeUntil, stateOf, describeTrigger } from './ruleLabels.ts'
 
 export type RuleRow = AutomationState
 

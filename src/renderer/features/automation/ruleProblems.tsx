@@ -9,8 +9,8 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { RowReason } from '../../ui/table/column.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { notifyError } from '../connections/tellFailure.ts'
-import { isOrphanedRule } from './whenWords.ts'
+import { notifyError } from '../connections/notifyError.ts'
+import { isOrphanedRule } from './ruleLabels.ts'
 
 const TAKE_OVER = 'Check what the rule does. If you turn it on, you become its owner.'
 

@@ -1,7 +1,7 @@
 // Confirms that data is meant to be empty or smaller, which lets retention delete its last full backup.
 import { useMutation } from '@tanstack/react-query'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'

@@ -2,8 +2,8 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
-import { InitialTrigger } from '../automation/useWhen.ts'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { InitialTrigger } from '../automation/useTrigger.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 
 const destination = {

@@ -1,7 +1,7 @@
 // Form for a backup destination: a folder, an SSH host or S3 storage. The destination is tested before it is saved.
 import { PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
-import type { DestinationState } from '../../../shared/model/backupReading.ts'
+import type { DestinationState } from '../../../shared/model/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../ui/form/DialogForm.tsx'
@@ -17,11 +17,11 @@ import {
   expandForm,
   type ConnectionForm,
 } from '../connections/connectionForm.ts'
-import { VerifyHostKeyDialog } from '../connections/FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import { HopFields } from '../connections/HopFields.tsx'
-import { hostKeyOf } from '../connections/hostKeyDetails.ts'
+import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { JumpFields } from '../connections/JumpFields.tsx'
-import { useSecretStorageNote } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import dialog from '../connections/Dialog.module.css'
 
 export interface DestinationFormProps {

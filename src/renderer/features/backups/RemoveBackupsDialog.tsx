@@ -1,12 +1,12 @@
 // Lists every backup of one volume or database with its origin and condition, and removes the selected ones.
 import { Button, Checkbox } from '@mantine/core'
 import { useState } from 'react'
-import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { formatBytes, formatExact, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
-import { useActionDialog } from '../actions/useAct.tsx'
-import { getBackupStatus } from './backupWords.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { getBackupStatus } from './backupLabels.ts'
 import classes from './Backups.module.css'
 
 const ORIGINS = { rule: 'by a rule', manual: 'manual', legacy: 'earlier version' } as const

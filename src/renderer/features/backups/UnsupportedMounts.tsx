@@ -4,7 +4,7 @@ import { useState } from 'react'
 import type { UnsupportedMount } from '../../../shared/model/backup.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import notice from '../nodes/NodesMissing.module.css'
+import notice from '../nodes/UnreachableNodesNotice.module.css'
 import classes from './Backups.module.css'
 
 const KINDS: Readonly<Record<UnsupportedMount['kind'], string>> = {

@@ -1,13 +1,13 @@
 import { Button } from '@mantine/core'
-import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
-import { formatDestinations, formatDataKind, findLastGoodBackup, findLastTest, stateOrder, getDataStatus } from './backupWords.ts'
+import { formatDestinations, formatDataKind, findLastGoodBackup, findLastTest, stateOrder, getDataStatus } from './backupLabels.ts'
 import classes from './Backups.module.css'
 
 interface ColumnActions {

@@ -1,7 +1,7 @@
 // Default values for the restore dialog.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
-import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 

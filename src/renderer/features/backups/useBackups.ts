@@ -1,9 +1,9 @@
 // Loads a cluster's data and backups, and refreshes them every minute.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { BackupOverview } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview } from '../../../shared/model/backupOverview.ts'
 import { useConnections } from '../../api/cluster.ts'
-import { useNodeScan, type NodeScan } from '../../api/useReading.ts'
+import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 
 export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   const read = useCallback(

@@ -2,9 +2,9 @@
 import { Button } from '@mantine/core'
 import { useEffect } from 'react'
 import { useSearchParams } from 'react-router'
-import type { DataWithBackups, BackupOverview } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupOverview } from '../../../shared/model/backupOverview.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { formatDataKind } from './backupWords.ts'
+import { formatDataKind } from './backupLabels.ts'
 import { openRestore } from './RestoreDialog.tsx'
 import classes from './Backups.module.css'
 

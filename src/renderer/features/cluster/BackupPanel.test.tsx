@@ -8,7 +8,7 @@ import {
   renderCluster,
   type FakeHandlers,
   type RenderClusterOptions,
-} from '../../../testing/renderer/testCluster.tsx'
+} from '../../../testing/renderer/renderCluster.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
 import { backup, operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'

@@ -6,7 +6,7 @@ import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, connection, node } from '../../../testing/renderer/apiFixtures.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
 import { certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 

@@ -12,7 +12,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { backupFolder, formatEngineVersion } from './backupFacts.ts'
-import { RecoveryActionForm } from './KeyedAction.tsx'
+import { RecoveryActionForm } from './RecoveryActionForm.tsx'
 import classes from './Cluster.module.css'
 
 export interface RestoreDialogProps {

@@ -10,8 +10,8 @@ import { appInfoQuery, keys, swarmDetailsQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { describeSecretStorage } from '../connections/secretsKept.ts'
-import { notifyError } from '../connections/tellFailure.ts'
+import { describeSecretStorage } from '../connections/secretStorageNote.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import classes from './Cluster.module.css'
 
 export interface UnlockKeyProps {

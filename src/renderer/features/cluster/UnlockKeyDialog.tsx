@@ -9,7 +9,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { provisionalTitle } from '../actions/actionWords.ts'
+import { provisionalTitle } from '../actions/actionLabels.ts'
 import { UnlockKey } from './UnlockKey.tsx'
 import classes from './Cluster.module.css'
 

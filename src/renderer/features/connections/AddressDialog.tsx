@@ -14,11 +14,11 @@ import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../ui/form/DialogForm.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useEndpointForm, ENDPOINT_KINDS } from './useEndpointForm.ts'
 import dialog from './Dialog.module.css'
 import { EndpointFields } from './EndpointFields.tsx'
-import { VerifyHostKeyDialog } from './FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from './VerifyHostKeyDialog.tsx'
 import {
   emptyForm,
   formOf,
@@ -28,10 +28,10 @@ import {
   withKey,
   type ConnectionForm,
 } from './connectionForm.ts'
-import { needsUserInput, hopOf, needsKeyChoice } from './hostKeyDetails.ts'
+import { needsUserInput, hopOf, needsKeyChoice } from './sshErrorDetails.ts'
 import { formatLatency } from './latency.ts'
-import { useSecretStorageNote } from './secretsKept.ts'
-import { transportLabels } from './viaWords.ts'
+import { useSecretStorageNote } from './secretStorageNote.ts'
+import { transportLabels } from './transportLabels.ts'
 
 export interface AddressDialogProps {
   /** Omit to add a new connection. */

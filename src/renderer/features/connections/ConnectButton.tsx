@@ -1,7 +1,7 @@
 // Starts connecting. The connection's status shows the progress and the result.
 import { Button } from '@mantine/core'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { notifyError } from './tellFailure.ts'
+import { notifyError } from './notifyError.ts'
 
 export function ConnectButton({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()

@@ -8,7 +8,7 @@ import { errorReport } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { HostKeyDetails } from './hostKeyDetails.ts'
+import type { HostKeyDetails } from './sshErrorDetails.ts'
 import { keyFile, keyKind } from './hostKey.ts'
 import classes from './HostKey.module.css'
 

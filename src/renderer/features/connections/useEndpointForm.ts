@@ -1,7 +1,7 @@
 import type { ConnectionDraft } from '../../../shared/model/connection.ts'
 import { useFormState, type FormState } from '../../ui/form/useFormState.ts'
 import { fieldOf, expandForm, type ConnectionForm, type readForm } from './connectionForm.ts'
-import { hostKeyOf } from './hostKeyDetails.ts'
+import { hostKeyOf } from './sshErrorDetails.ts'
 
 export const ENDPOINT_KINDS: { value: ConnectionForm['kind']; label: string }[] = [
   { value: 'ssh', label: 'SSH' },

@@ -15,7 +15,7 @@ import {
   defaultDatabaseName,
   variableNames,
 } from '../../../shared/databases/databaseRecord.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import { ClusterContext, useCluster } from '../../api/cluster.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
 import { plainText } from '../../ui/form/inputProps.ts'

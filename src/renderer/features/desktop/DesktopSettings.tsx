@@ -8,7 +8,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import classes from '../settings/SettingsPage.module.css'
 
 interface DesktopProps {

@@ -1,12 +1,12 @@
 // Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { describeFallbackTransport } from '../connections/viaWords.ts'
+import { describeFallbackTransport } from '../connections/transportLabels.ts'
 import { AlertsBell } from '../alerts/AlertsBell.tsx'
-import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from './ClusterMarks.tsx'
+import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from './ClusterBadges.tsx'
 import { ClusterSwitcher } from './ClusterSwitcher.tsx'
 import { HistoryButtons } from './HistoryButtons.tsx'
-import { ConnectionIndicator } from './LinkStatus.tsx'
+import { ConnectionIndicator } from './ConnectionIndicator.tsx'
 import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 

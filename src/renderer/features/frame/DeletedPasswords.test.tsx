@@ -1,7 +1,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { DeletedPasswords } from './DeletedPasswords.tsx'
 
 it('names the connections whose passwords were deleted, until that is dismissed', async () => {

@@ -2,8 +2,8 @@ import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
-import { ConnectionBanner } from './LinkBanner.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { ConnectionBanner } from './ConnectionBanner.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
 
 const Banners = () => (

@@ -30,9 +30,9 @@ import {
   summarizeServices,
   summarizeStacks,
   type SidebarSummary,
-} from './placeFigures.ts'
+} from './sidebarSummaries.ts'
 import classes from './Sidebar.module.css'
-import { canOpenPage } from '../people/useOwnStacks.ts'
+import { canOpenPage } from '../people/useStackScope.ts'
 
 interface NavItem {
   readonly name: string

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Image, ImageInventory, NewerTag, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { ImagesPage } from './ImagesPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'

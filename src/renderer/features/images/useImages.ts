@@ -4,9 +4,9 @@ import type { ImageInventory, NewerTag } from '../../../shared/model/image.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { waitForTransport } from '../../api/followStream.ts'
 import type { LiveValue } from '../../api/liveValue.ts'
-import { useNodeScan, type NodeScan } from '../../api/useReading.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
-import { getImagesToCheck } from './imageWords.ts'
+import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
+import { getImagesToCheck } from './imageLabels.ts'
 
 /** Long, because Docker recalculates disk usage on every request. */
 const REFRESH_INTERVAL_MS = 5 * 60_000

@@ -3,7 +3,7 @@
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react'
 import type { DisplayLine } from './logBuffer.ts'
 import { axisTicks, formatSpanTime } from './logTime.ts'
-import { IncrementalHistogram, type HistogramBin } from './linesOverTime.ts'
+import { IncrementalHistogram, type HistogramBin } from './incrementalHistogram.ts'
 import classes from './LogHistogram.module.css'
 
 export interface Span {

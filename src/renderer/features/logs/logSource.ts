@@ -6,7 +6,7 @@ import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { errorData, waitForTransport } from '../../api/followStream.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
 import { compareTimestamps, LogBuffer, type DisplayLine } from './logBuffer.ts'
 import type { LogRange } from './logRange.ts'
 

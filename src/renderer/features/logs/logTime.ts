@@ -1,5 +1,5 @@
 // Formats log timestamps and histogram ticks in the user's time zone. Line timestamps avoid Intl, which is ten times slower.
-import { binarySearch } from './firstIndex.ts'
+import { binarySearch } from './binarySearch.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 const longDate = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { IncrementalHistogram } from './linesOverTime.ts'
+import { IncrementalHistogram } from './incrementalHistogram.ts'
 import { LogBuffer, type DisplayLine } from './logBuffer.ts'
 import { selectLevel, IncrementalView, formatLogDownload, logView, splitHits, type LogFilter } from './logView.ts'
 

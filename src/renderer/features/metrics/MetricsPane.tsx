@@ -6,9 +6,9 @@ import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useMetrics } from '../../api/figures.ts'
+import { useMetrics } from '../../api/metrics.ts'
 import { metricsQuery } from '../../api/queries.ts'
-import { useBackgroundOwner } from '../../api/useOtherProgram.ts'
+import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
 import { role } from '../../theme/roles.ts'
 import { findGaps, nearestIndex, getSeriesStats } from '../../ui/chart/chartScale.ts'
 import { TimeChart, type ChartCursor, type ChartDot, type ChartLine } from '../../ui/chart/TimeChart.tsx'
@@ -19,7 +19,7 @@ import { LoadError } from '../../ui/Page.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import typography from '../../ui/typography.module.css'
 import { axisTicks, formatSpanTime } from '../logs/logTime.ts'
-import { explainMissingNodeMetrics } from './figureWords.ts'
+import { explainMissingNodeMetrics } from './formatMetrics.ts'
 import {
   chartViews,
   historyBetween,
@@ -28,7 +28,7 @@ import {
   restartsView,
   type ChartView,
 } from './metricsCharts.ts'
-import { useMetricsLines, useMetricsRange } from './MetricsChoices.tsx'
+import { useMetricsLines, useMetricsRange } from './MetricsControls.tsx'
 import classes from './MetricsPane.module.css'
 
 export interface MetricsPaneProps {

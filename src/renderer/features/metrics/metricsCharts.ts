@@ -9,7 +9,7 @@ import { formatBytes } from '../../ui/format.ts'
 import type { Role } from '../../theme/roles.ts'
 import { stripCommonPrefix } from '../overview/shortNames.ts'
 import { taskReason } from '../services/taskReason.ts'
-import { formatLoad, formatPercent } from './figureWords.ts'
+import { formatLoad, formatPercent } from './formatMetrics.ts'
 
 export interface ChartView extends Pick<
   TimeChartProps,

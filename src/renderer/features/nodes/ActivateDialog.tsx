@@ -10,7 +10,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
 import { RebalanceDialog } from './RebalanceDialog.tsx'
-import { useNodeActionTitle } from './useNamedTitle.ts'
+import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type Availability = Extract<ActionInput, { readonly kind: 'node.availability' }>
 

@@ -3,9 +3,9 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
-import { withOtherNodes } from './goingTogether.ts'
-import { PlacementTable } from './PlacesTable.tsx'
-import { useNodeActionTitle } from './useNamedTitle.ts'
+import { withOtherNodes } from './withOtherNodes.ts'
+import { PlacementTable } from './PlacementTable.tsx'
+import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type Drain = Extract<ActionInput, { readonly kind: 'node.drain' }>
 

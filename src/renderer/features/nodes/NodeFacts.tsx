@@ -2,14 +2,14 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { Honeycomb } from '../../ui/Comb.tsx'
+import { Honeycomb } from '../../ui/Honeycomb.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { currentTasks } from '../../ui/phases.ts'
 import typography from '../../ui/typography.module.css'
-import { slotKeyOf } from '../tasks/taskAt.ts'
-import { formatAvailability } from './nodeWords.ts'
+import { slotKeyOf } from '../tasks/resolveTask.ts'
+import { formatAvailability } from './nodeHelpers.ts'
 
 export interface NodeFactsProps {
   readonly node: SwarmNode

@@ -9,11 +9,11 @@ import {
   accessibilityFindings,
   renderCluster,
   type RenderClusterOptions,
-} from '../../../testing/renderer/testCluster.tsx'
+} from '../../../testing/renderer/renderCluster.tsx'
 import { NodeMachine } from './NodeMachine.tsx'
 import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
 import { NodesPage } from './NodesPage.tsx'
-import { TestConnectionsButton } from './TestLinks.tsx'
+import { TestConnectionsButton } from './TestConnectionsButton.tsx'
 
 const failed = (code: ErrorCode, message: string, extras: AppErrorExtras = {}): NodeLink['state'] => ({
   state: 'failed',

@@ -12,9 +12,9 @@ import {
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { useActionDialog } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { toAvailabilityAction, toDrainAction, toRoleAction, toRemoveAction, getRemoveDisabledReason, getRoleDisabledReason } from './nodeWords.ts'
+import { toAvailabilityAction, toDrainAction, toRoleAction, toRemoveAction, getRemoveDisabledReason, getRoleDisabledReason } from './nodeHelpers.ts'
 import classes from './NodeMenu.module.css'
 
 export interface NodeMenuProps {

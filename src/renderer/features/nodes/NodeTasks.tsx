@@ -1,7 +1,7 @@
 // Shows a node's task count in a table row, with one cell per task or a bar if there are too many.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { Honeycomb } from '../../ui/Comb.tsx'
+import { Honeycomb } from '../../ui/Honeycomb.tsx'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { PhaseBar } from '../../ui/PhaseBar.tsx'
 import { countPhases } from '../../ui/phases.ts'

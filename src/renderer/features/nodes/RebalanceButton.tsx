@@ -5,7 +5,7 @@ import { unevenServices } from '../../../shared/swarm/unevenServices.ts'
 import { allTasks } from '../../api/applyChanges.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'
-import { useActionDialog } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 
 /** With more services, checking the balance on every change is too slow, so it is checked on click. */

@@ -2,10 +2,10 @@
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { createForceSlots } from './ForceChoice.tsx'
-import { withOtherNodes } from './goingTogether.ts'
-import { PlacementTable } from './PlacesTable.tsx'
-import { useNodeActionTitle } from './useNamedTitle.ts'
+import { createForceSlots } from './ForceCheckbox.tsx'
+import { withOtherNodes } from './withOtherNodes.ts'
+import { PlacementTable } from './PlacementTable.tsx'
+import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type Remove = Extract<ActionInput, { readonly kind: 'node.remove' }>
 

@@ -3,8 +3,8 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
-import { createForceSlots } from './ForceChoice.tsx'
-import { useNodeActionTitle } from './useNamedTitle.ts'
+import { createForceSlots } from './ForceCheckbox.tsx'
+import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type ChangeRole = Extract<ActionInput, { readonly kind: 'node.role' }>
 

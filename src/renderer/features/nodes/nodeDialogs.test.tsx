@@ -14,8 +14,8 @@ import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { change, connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
-import { ActionDialog } from '../actions/useAct.tsx'
+import type { TransportStatus } from '../../api/transportStatus.ts'
+import { ActionDialog } from '../actions/useActionDialog.tsx'
 
 const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Drain node3?',

@@ -10,7 +10,7 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
 import { OperationList } from './OperationList.tsx'
 
 const operation = (overrides: Partial<Operation> = {}): Operation =>

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { operation } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { OperationsTray } from './OperationsTray.tsx'
 
 const endedAt = new Date().toISOString()

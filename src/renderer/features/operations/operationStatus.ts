@@ -1,7 +1,7 @@
 // Status icons and labels for operations, and the rules for which operations the tray shows.
 import type { Operation, OperationState } from '../../../shared/model/operation.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
-import { wasInterrupted } from './again.ts'
+import { wasInterrupted } from './retryAction.ts'
 
 const statuses: Readonly<Record<OperationState, LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },

@@ -5,7 +5,7 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps picture={useCluster()} />

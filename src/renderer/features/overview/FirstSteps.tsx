@@ -11,7 +11,7 @@ import { address } from '../../api/addresses.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Overview.module.css'
 

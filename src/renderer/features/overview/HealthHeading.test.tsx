@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { emptySnapshot } from '../../api/applyChanges.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { connection, health, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { renderPage } from '../../../testing/renderer/testRender.tsx'
+import { renderPage } from '../../../testing/renderer/renderPage.tsx'
 import { HealthHeading } from './HealthHeading.tsx'
 import { NeedsAttention } from './NeedsAttention.tsx'
 

@@ -9,12 +9,12 @@ import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { reasonAddress, toneOf } from './healthSentence.ts'
-import { useStableList } from './useSteadyList.ts'
+import { useStableList } from './useStableList.ts'
 import classes from './Overview.module.css'
-import { capitalize } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 
 const MAX_ROWS = 5
 

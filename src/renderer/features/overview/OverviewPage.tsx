@@ -7,7 +7,7 @@ import { LatestEvents } from './LatestEvents.tsx'
 import { NodeMap } from './NodeMap.tsx'
 import { NeedsAttention } from './NeedsAttention.tsx'
 import { RecentFailures } from './RecentFailures.tsx'
-import { SinglePointsOfFailure } from './SinglePoints.tsx'
+import { SinglePointsOfFailure } from './SinglePointsOfFailure.tsx'
 import classes from './Overview.module.css'
 
 /** Large enough to include a day's failures among all the other events. */

@@ -10,7 +10,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useNowSelector } from '../../ui/useNow.ts'
 import { recentFailures } from './recentFailures.ts'
-import { useStableList } from './useSteadyList.ts'
+import { useStableList } from './useStableList.ts'
 import classes from './Overview.module.css'
 
 const MAX_ROWS = 5

@@ -8,9 +8,9 @@ import { address } from '../../api/addresses.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import { commandKey } from '../frame/shortcuts.ts'
-import { isMistyped, findFuzzyMatches, MAX_RESULTS, findMatches, type Searchable, type SearchMatch } from './find.ts'
+import { isMistyped, findFuzzyMatches, MAX_RESULTS, findMatches, type Searchable, type SearchMatch } from './search.ts'
 import { pageButtons } from './pageButtons.ts'
-import { canOpenPage } from '../people/useOwnStacks.ts'
+import { canOpenPage } from '../people/useStackScope.ts'
 
 export type PaletteEffect =
   | { readonly kind: 'open'; readonly to: string }

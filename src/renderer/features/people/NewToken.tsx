@@ -14,7 +14,7 @@ import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate, atFields } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
-import { roleDescriptions, stackOperatorDescription, formatDay, roleNames } from './roleWords.ts'
+import { roleDescriptions, stackOperatorDescription, formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
 
 const DAY_MS = 24 * 3_600_000

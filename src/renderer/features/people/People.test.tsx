@@ -2,7 +2,7 @@ import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { Person } from '../../../shared/model/person.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { NewToken } from './NewToken.tsx'
 import { PeoplePanel } from './PeoplePanel.tsx'
 

@@ -18,7 +18,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
-import { formatDay, roleNames } from './roleWords.ts'
+import { formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
 
 export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {

@@ -10,7 +10,7 @@ import type { Facet } from '../../ui/table/column.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { addressOf, objectColumns } from './objectColumns.tsx'
-import { isUsed, objectRows, toRemoveAction, getRemoveDisabledReason, type ObjectRow } from './objectWords.ts'
+import { isUsed, objectRows, toRemoveAction, getRemoveDisabledReason, type ObjectRow } from './objectRows.ts'
 import { openCreate } from './openDialogs.tsx'
 import { useObjects } from './useObjects.ts'
 

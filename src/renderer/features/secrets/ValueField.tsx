@@ -13,7 +13,7 @@ import {
 import { useState } from 'react'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { formatBytes } from '../../ui/format.ts'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import {
   SIZE_LIMIT_KIB,
   readFileValue,

@@ -7,7 +7,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
-import { isUsed, servicesOf, formatVersion, type ObjectRow } from './objectWords.ts'
+import { isUsed, servicesOf, formatVersion, type ObjectRow } from './objectRows.ts'
 import classes from './Secrets.module.css'
 
 export const addressOf = (connectionId: string, { kind, name }: SwarmObject): string =>

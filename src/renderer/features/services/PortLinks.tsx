@@ -6,7 +6,7 @@ import { portAddress } from '../../../shared/network/portAddress.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
-import { describePort } from './serviceWords.ts'
+import { describePort } from './serviceHelpers.ts'
 
 export interface PortLinksProps {
   readonly services: readonly Pick<Service, 'id' | 'name' | 'ports'>[]

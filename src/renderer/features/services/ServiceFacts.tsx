@@ -8,7 +8,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { PortLinks } from './PortLinks.tsx'
 import { Restarts } from './Restarts.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
-import { describeMode } from './serviceWords.ts'
+import { describeMode } from './serviceHelpers.ts'
 
 export interface ServiceFactsProps {
   readonly service: Service

@@ -2,7 +2,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { ServiceReason } from './ServiceReason.tsx'
 
 const MIB = 2 ** 20

@@ -2,7 +2,7 @@
 import { useMemo } from 'react'
 import type { Task } from '../../../shared/model/task.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/figures.ts'
+import { useThrottledMetrics } from '../../api/metrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { taskColumns } from './taskColumns.tsx'

@@ -1,19 +1,19 @@
 // The columns of a table of services, used by the services page and by a stack's page.
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
-import type { ThrottledMetrics } from '../../api/figures.ts'
+import type { ThrottledMetrics } from '../../api/metrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column, RowReason } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
-import { servicesLoadColumns } from '../metrics/figureColumns.tsx'
+import { servicesLoadColumns } from '../metrics/metricColumns.tsx'
 import { Restarts } from './Restarts.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
-import { formatMode, formatPortList, getScaleDisabledReason } from './serviceWords.ts'
+import { formatMode, formatPortList, getScaleDisabledReason } from './serviceHelpers.ts'
 import classes from './ServicesPage.module.css'
 
 /** The order for filters and sorting. Statuses that need attention come first. */

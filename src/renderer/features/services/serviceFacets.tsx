@@ -2,13 +2,13 @@
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { memoize } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { statusOrder } from './serviceColumns.tsx'
-import { formatMode } from './serviceWords.ts'
+import { formatMode } from './serviceHelpers.ts'
 
 const noTasks: readonly Task[] = []
 

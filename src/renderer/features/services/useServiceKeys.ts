@@ -4,10 +4,10 @@ import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useActionDialog } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
-import { toRestartAction, toScaleAction, getScaleDisabledReason } from './serviceWords.ts'
+import { toRestartAction, toScaleAction, getScaleDisabledReason } from './serviceHelpers.ts'
 
 export function useServiceKeys(): (key: string, service: Service) => void {
   const connectionId = useConnectionId()

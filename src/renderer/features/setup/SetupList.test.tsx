@@ -10,7 +10,7 @@ import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
 import { SetupList } from './SetupList.tsx'
 
 const summary = (overrides: Partial<SetupSummary>): SetupSummary => ({

@@ -4,7 +4,7 @@ import type { Setup } from '../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import type { UnknownKey } from './check/hostKeys.ts'
 import { acceptKey, machineState } from './check/machineState.ts'
-import type { SecretPrompt } from './check/secretAsks.ts'
+import type { SecretPrompt } from './check/secretPrompts.ts'
 
 export interface Headline {
   readonly title: string

@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Setup, SetupChoices } from '../../../shared/model/setup.ts'
 import { errorData, followStream } from '../../api/followStream.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
 export type ChoicesUpdate = ChoicesPatch | ((setup: Setup) => ChoicesPatch)

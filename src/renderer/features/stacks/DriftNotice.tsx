@@ -5,7 +5,7 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { nameInFile } from './plan/planWords.ts'
+import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'
 
 export interface DriftNoticeProps {

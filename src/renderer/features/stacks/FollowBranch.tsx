@@ -9,9 +9,9 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatest } from '../../api/useLatest.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { formatSource } from '../apps/appWords.ts'
+import { formatSource } from '../apps/appDisplay.ts'
 import { openWebhook, useWebhookBlock } from '../apps/previews/WebhookDialog.tsx'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { revisionsQuery } from './editor/startingSource.ts'
 
 const followDescription =

@@ -6,7 +6,7 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useOperations } from '../../api/cluster.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { formatSource } from '../apps/appWords.ts'
+import { formatSource } from '../apps/appDisplay.ts'
 import { draftKey, isDeployed, isDirty, readDraft } from './editor/stackDraft.ts'
 import classes from './StackPage.module.css'
 

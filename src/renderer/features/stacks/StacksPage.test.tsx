@@ -1,7 +1,7 @@
 // Tests the list of removed stacks and drafts, and the notice about new commits.
 import { screen } from '@testing-library/react'
 import { beforeEach, expect, it } from 'vitest'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { draftKey, deleteDraft, saveDraft } from './editor/stackDraft.ts'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'

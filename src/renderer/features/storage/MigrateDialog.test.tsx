@@ -6,7 +6,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { share } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
-import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { MigrateDialog } from './MigrateDialog.tsx'
 
 const data: Volume = {

@@ -11,7 +11,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { shareProfilesQuery, testImageQuery } from './shareQueries.ts'
 import classes from './Storage.module.css'
-import { getDataLocations } from './volumeWords.ts'
+import { getDataLocations } from './volumeLabels.ts'
 
 export interface MigrateDialogProps {
   readonly connectionId: string

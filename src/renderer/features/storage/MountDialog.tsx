@@ -9,7 +9,7 @@ import { passwordPlaceholder, shareOptions } from '../../../shared/storage/share
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { searchableSelectProps } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { shareProfilesQuery } from './shareQueries.ts'

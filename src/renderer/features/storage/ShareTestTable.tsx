@@ -5,7 +5,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import type { LabeledStatus } from '../../ui/status.ts'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import classes from './Storage.module.css'
 
 export interface ShareTestTableProps {

@@ -21,7 +21,7 @@ import typography from '../../ui/typography.module.css'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { shareKeys, shareProfilesQuery } from './shareQueries.ts'
-import { formatVolumeKind } from './volumeWords.ts'
+import { formatVolumeKind } from './volumeLabels.ts'
 
 const passwordLabels: Readonly<Record<ShareProfile['password'], string>> = {
   none: 'none',

@@ -12,16 +12,16 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
-import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
-import { useActionDialog } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { sourcesOf } from '../backups/backupWords.ts'
+import { sourcesOf } from '../backups/backupLabels.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
-import { UnreachableNodesNotice } from '../nodes/NodesMissing.tsx'
-import { formatReadProgress } from '../nodes/nodeWords.ts'
+import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
+import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { useVolumes } from './useVolumes.ts'
@@ -34,8 +34,8 @@ import {
   formatVolumeUsers,
   volumeStatus,
   describeVolumeProblem,
-} from './volumeWords.ts'
-import { useStackScope, useStacksBlock } from '../people/useOwnStacks.ts'
+} from './volumeLabels.ts'
+import { useStackScope, useStacksBlock } from '../people/useStackScope.ts'
 
 const nameOf = ({ name }: Volume): string => name
 const noVolumes: readonly Volume[] = []

@@ -1,5 +1,5 @@
 import { NavLink } from 'react-router'
-import { capitalize } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import classes from '../../ui/PageTabs.module.css'

@@ -8,7 +8,7 @@ import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
-import { formatDifferences, freeSpaceLabel } from './volumeWords.ts'
+import { formatDifferences, freeSpaceLabel } from './volumeLabels.ts'
 import classes from './Storage.module.css'
 
 export interface VolumeOnNodesProps {

@@ -6,13 +6,13 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { pickVisibleResult } from '../../api/useReading.ts'
-import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { pickVisibleResult } from '../../api/useNodeScan.ts'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { nextName } from './MigrateDialog.tsx'
 import { NewVolumePage } from './NewVolumePage.tsx'
 import { SharesPage } from './SharesPage.tsx'
 import { StoragePage } from './StoragePage.tsx'
-import { volumeStatus, describeVolumeProblem } from './volumeWords.ts'
+import { volumeStatus, describeVolumeProblem } from './volumeLabels.ts'
 
 const on = (node: string, o: string): NodeVolume => ({
   nodeId: node,

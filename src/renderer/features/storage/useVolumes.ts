@@ -1,7 +1,7 @@
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { VolumeInventory } from '../../../shared/model/volume.ts'
-import { useNodeScan, type NodeScan } from '../../api/useReading.ts'
+import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 
 /** Refreshes every 30 seconds. @param sizes also measure volumes, which is slow and turns off the refresh */
 export function useVolumes(connectionId: string, sizes: boolean): NodeScan<VolumeInventory> {

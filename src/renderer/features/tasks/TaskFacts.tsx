@@ -10,8 +10,8 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { shortId } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
-import { Sparkline } from '../../ui/Spark.tsx'
-import { TaskLoad } from '../metrics/FigureCells.tsx'
+import { Sparkline } from '../../ui/Sparkline.tsx'
+import { TaskLoad } from '../metrics/MetricCells.tsx'
 import classes from './Tasks.module.css'
 
 export interface TaskFactsProps {

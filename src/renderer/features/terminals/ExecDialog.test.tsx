@@ -8,8 +8,8 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { TransportStatus } from '../../api/wireStatus.ts'
-import { ActionDialog } from '../actions/useAct.tsx'
+import type { TransportStatus } from '../../api/transportStatus.ts'
+import { ActionDialog } from '../actions/useActionDialog.tsx'
 
 afterEach(cleanup)
 

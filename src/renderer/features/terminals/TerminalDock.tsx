@@ -16,7 +16,7 @@ import { useConnections, useLiveValue } from '../../api/cluster.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { openPalette } from '../palette/openPalette.ts'
 import {
   changeDock,
@@ -31,7 +31,7 @@ import {
 import { getTerminalNumber, isFocusSwitch, isToggle, searchKeys } from './terminalKeys.ts'
 import { TerminalPane } from './TerminalPane.tsx'
 import { TerminalSettings } from './TerminalSettings.tsx'
-import { terminalNote, terminalStatus } from './terminalWords.ts'
+import { terminalNote, terminalStatus } from './terminalStatus.ts'
 import { useTerminals } from './useTerminals.ts'
 import classes from './Terminals.module.css'
 

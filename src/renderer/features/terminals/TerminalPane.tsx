@@ -1,7 +1,7 @@
 // A terminal with its status banner, used in the dock and on task pages.
 import { lazy, Suspense } from 'react'
 import type { Terminal } from '../../../shared/model/terminal.ts'
-import { TerminalBanner } from './TerminalEnd.tsx'
+import { TerminalBanner } from './TerminalBanner.tsx'
 import classes from './Terminals.module.css'
 
 const TerminalScreen = lazy(() => import('./TerminalScreen.tsx'))

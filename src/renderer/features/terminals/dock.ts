@@ -2,7 +2,7 @@
 // Only its size is shared between windows: two windows that showed the same terminal would resize it in turn.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import { startBufferingKeys } from './keptKeys.ts'
+import { startBufferingKeys } from './keyBuffer.ts'
 
 export interface Dock {
   readonly isOpen: boolean

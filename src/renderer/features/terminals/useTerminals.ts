@@ -3,9 +3,9 @@ import type { Client } from '../../../shared/contract/index.ts'
 import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { dock, showTerminal } from './dock.ts'
-import { startBufferingKeys, takeBufferedKeys } from './keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 
 /** The terminals of all clusters. Null while loading. */
 export function useTerminals(): readonly Terminal[] | null {

@@ -1,10 +1,10 @@
 // Draws services in one box per stack. Stacks are collapsed if there are many services.
 import { formatCount, formatPlural } from '../../ui/format.ts'
 import { serviceStatus } from '../../ui/status.ts'
-import { TaskCells } from './Cells.tsx'
+import { TaskCells } from './TaskCells.tsx'
 import type { Row, StackBox } from './layout.ts'
 import { Chevron, Glyph, isHealthyStatus, Item, countTasks, type MapContext } from './mapItem.tsx'
-import { fitText } from './textFit.ts'
+import { fitText } from './fitText.ts'
 import type { MapHighlight, LinkedService } from './topology.ts'
 import classes from './Topology.module.css'
 

@@ -6,7 +6,7 @@ import { HEADER_HEIGHT_PX, cropToViewport, linesOf, findNeighbor, type Layout, t
 import { Item, countTasks, type MapContext, type ItemProps } from './mapItem.tsx'
 import { NodePanel } from './NodeColumn.tsx'
 import { Stack } from './ServiceColumn.tsx'
-import { fitText } from './textFit.ts'
+import { fitText } from './fitText.ts'
 import { keyOf, type MapHighlight, type MapItemRef, type Topology } from './topology.ts'
 import classes from './Topology.module.css'
 

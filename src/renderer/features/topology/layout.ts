@@ -1,7 +1,7 @@
 // Computes the map's pixel layout. The three columns fill the available height. With many items, rows get
 // tighter, and groups are collapsed if they still do not fit.
 import { byName } from '../../../shared/text/byName.ts'
-import type { ItemOrder, StackSlots } from './places.ts'
+import type { ItemOrder, StackSlots } from './itemOrder.ts'
 import { idOfGroup, keyOf, zoneOf, type MapItemRef, type Topology } from './topology.ts'
 
 /** With more services than this, stacks are collapsed. */

@@ -4,7 +4,7 @@ import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../t
 import type { Service } from '../../../shared/model/service.ts'
 import { byName } from '../../../shared/text/byName.ts'
 import { cropToViewport, layoutOf, linesOf, findNeighbor, type LayoutOptions } from './layout.ts'
-import { isOutOfOrder, extendItemOrder, createItemOrder } from './places.ts'
+import { isOutOfOrder, extendItemOrder, createItemOrder } from './itemOrder.ts'
 import { highlightOf, describeSelection, parseItemKey, topologyOf, type Filter, type Topology } from './topology.ts'
 
 const networks = [

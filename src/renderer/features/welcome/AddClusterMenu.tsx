@@ -10,7 +10,7 @@ import {
 import { useState } from 'react'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
-import { DiscoveredHostList } from './FoundPlaces.tsx'
+import { DiscoveredHostList } from './DiscoveredHosts.tsx'
 import { useOpenDemo } from './useOpenDemo.ts'
 
 const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const

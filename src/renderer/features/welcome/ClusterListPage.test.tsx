@@ -4,7 +4,7 @@ import { beforeEach, expect, it } from 'vitest'
 import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import type { SavedConnection } from '../../api/cluster.ts'
 import { connection, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, connected, renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, connected, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { ClusterListPage } from './ClusterListPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'

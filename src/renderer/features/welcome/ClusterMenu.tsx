@@ -10,11 +10,11 @@ import {
 } from '@tabler/icons-react'
 import type { Connection, LinkState } from '../../../shared/model/connection.ts'
 import { formatRequiredRole } from '../../../shared/access/access.ts'
-import { allStacksRequiredMessage } from '../../../shared/access/stackParts.ts'
+import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { notifyError } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 
 interface ClusterMenuProps {
   readonly connection: Connection

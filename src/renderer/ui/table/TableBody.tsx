@@ -4,7 +4,7 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObjec
 import type { Column, RowReason } from './column.ts'
 import { TableRow } from './TableRow.tsx'
 import { useRowKeys } from './useRowKeys.ts'
-import { useFastScroll } from './useRush.ts'
+import { useFastScroll } from './useFastScroll.ts'
 import classes from './DataTable.module.css'
 
 export interface TableBodyProps<Row> {

@@ -1,7 +1,7 @@
 // Paths in an included or extended file are relative to that file's folder. After merging, all paths are
 // relative to the first file's folder, so they must be rebased.
 import { isMap, isSeq, type YAMLMap } from 'yaml'
-import type { RuleContext } from './scene.ts'
+import type { RuleContext } from './ruleContext.ts'
 import { splitMount } from './service/mount.ts'
 import { pairOf, seqIn, textIn, textOf, plainScalar } from './yamlNodes.ts'
 

@@ -1,8 +1,8 @@
 // Applies `!reset` and `!override`, which let a later file replace values from earlier files.
 // `docker stack deploy` ignores both tags and merges the values anyway.
 import { isMap, isNode, type YAMLMap } from 'yaml'
-import { definitionsOf, type RuleContext } from './scene.ts'
-import { joinNames } from './service/startAndEnd.ts'
+import { definitionsOf, type RuleContext } from './ruleContext.ts'
+import { joinNames } from './service/lifecycle.ts'
 import { dropKey, hasKey, keyOf, mapIn } from './yamlNodes.ts'
 
 /** Returns null if the value is merged normally. */

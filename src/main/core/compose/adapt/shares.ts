@@ -10,7 +10,7 @@ import {
   passwordVariable,
   shareOptions,
 } from '../../../../shared/storage/shareOptions.ts'
-import type { RuleContext } from './scene.ts'
+import type { RuleContext } from './ruleContext.ts'
 import { mapping, quoted, plainScalar } from './yamlNodes.ts'
 
 const idOf = ({ id }: ShareProfile): string => `share:${id}`

@@ -1,6 +1,6 @@
 // Converts `deploy` and `restart`: mode, placement, resources, and update and restart policies.
 import type { ComposeResources, ComposeService, ComposeUpdateConfig } from '../composeFile.ts'
-import { type ConvertContext, ifDefined, type Json, type Path, unlessEmpty } from './converting.ts'
+import { type ConvertContext, ifDefined, type Json, type Path, unlessEmpty } from './convertContext.ts'
 
 /** Spec.Mode. */
 export function modeOf(context: ConvertContext, service: ComposeService): Json {

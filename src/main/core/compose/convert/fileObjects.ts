@@ -11,7 +11,7 @@ import {
   scopedName,
   sortedBy,
   unlessEmpty,
-} from './converting.ts'
+} from './convertContext.ts'
 
 export type ObjectKind = 'secret' | 'config'
 const getDeclared = ({ file }: ConvertContext, kind: ObjectKind): Readonly<Record<string, ComposeFileObject>> =>

@@ -9,7 +9,7 @@ import {
   withStackLabel,
   sortedBy,
   unlessEmpty,
-} from './converting.ts'
+} from './convertContext.ts'
 
 const implicitDefault: ComposeNetwork = {}
 

@@ -20,11 +20,11 @@ import {
   isApiAtLeast,
   imageLabel,
   scopedName,
-} from './converting.ts'
+} from './convertContext.ts'
 import { endpointOf, modeOf, placementOf, resourcesOf, restartPolicyOf, updateConfigOf } from './deploy.ts'
 import { credentialSpec, convertObjectReferences } from './fileObjects.ts'
 import { convertAttachments } from './networks.ts'
-import { capitalize } from '../../../../shared/text/words.ts'
+import { capitalize } from '../../../../shared/text/strings.ts'
 
 /** The image is not resolved to a digest yet. */
 export function serviceSpec(context: ConvertContext, service: ComposeService): Json {

@@ -4,9 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { dockerCli, labConnection, labShell, registry } from '../../../../testing/lab/labLink.ts'
+import { dockerCli, labConnection, labShell, registry } from '../../../../testing/lab/labConnection.ts'
 import { corpusPath } from '../../../../testing/compose/corpus/goldens.ts'
-import { exportLive } from './readLive.ts'
+import { exportLive } from './readLiveStack.ts'
 import { hasLab } from '../../../../testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()

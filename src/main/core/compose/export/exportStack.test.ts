@@ -1,9 +1,9 @@
 // Tests the exported text and the notes about settings that cannot be exported.
 import { describe, expect, it } from 'vitest'
 import { exportStack } from './exportStack.ts'
-import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveRecords.ts'
-import { isFromPool } from './serviceOut.ts'
-import { formatComposeBytes, formatNanoCpus } from './written.ts'
+import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveSchemas.ts'
+import { isFromPool } from './exportService.ts'
+import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 
 const namespace = { 'com.docker.stack.namespace': 'shop' }
 const digest = `sha256:${'a'.repeat(64)}`

@@ -1,12 +1,12 @@
 // Converts deployed services, networks, secrets and configs to a stack file that reproduces them.
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { namespaceLabel } from '../convert/converting.ts'
-import { createExportContext, omitEmpty, type Tree } from './exporting.ts'
-import type { LiveStack } from './liveRecords.ts'
+import { namespaceLabel } from '../convert/convertContext.ts'
+import { createExportContext, omitEmpty, type Tree } from './exportContext.ts'
+import type { LiveStack } from './liveSchemas.ts'
 import { KeyAllocator } from './names.ts'
-import { declareObject } from './objectsOut.ts'
-import { exportService } from './serviceOut.ts'
-import { formatStackFile } from './written.ts'
+import { declareObject } from './exportFileObjects.ts'
+import { exportService } from './exportService.ts'
+import { formatStackFile } from './formatStackFile.ts'
 
 export const exportedFile = 'docker-compose.yml'
 

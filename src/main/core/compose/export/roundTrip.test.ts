@@ -4,7 +4,7 @@ import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus
 import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'
 import { sortUnstableLists } from '../../../../testing/compose/corpus/recording.ts'
 import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
-import { normalizeSpec, omitEmptyValues } from '../../../../testing/compose/asKept.ts'
+import { normalizeSpec, omitEmptyValues } from '../../../../testing/compose/normalizeSpec.ts'
 import { exportStack } from './exportStack.ts'
 import { liveFromRequests } from '../../../../testing/compose/liveFixture.ts'
 

@@ -2,7 +2,7 @@
 import { assertNever } from '../../../../shared/errors.ts'
 import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
 import { joinWithOr, typeLabels } from '../../../../shared/compose/shape.ts'
-import { parseDecimal } from './amounts.ts'
+import { parseDecimal } from './units.ts'
 import type { Path, Problems } from './problems.ts'
 import { substitute } from './template.ts'
 import type { Entry, Leaf, MapTree, Span, Tree } from './tree.ts'

@@ -1,7 +1,7 @@
 // The first stage of loading: parses and interpolates Compose files of any version. Adapting uses it too.
 // `rawTrees` are as written, and `trees` are interpolated.
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { filterByProfile } from './chosenByProfile.ts'
+import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
 import { Files } from './files.ts'
 import { interpolate } from './interpolate.ts'

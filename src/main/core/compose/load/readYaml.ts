@@ -4,7 +4,7 @@ import type { Problems } from './problems.ts'
 import type { MapTree, SourceText } from './tree.ts'
 import { TreeReader } from './treeReader.ts'
 import { type YamlDocument, parseYamlDocument } from './yamlDocument.ts'
-import { describeYamlError } from './yamlSentences.ts'
+import { describeYamlError } from './yamlErrors.ts'
 
 /** Deeper nesting would only exhaust memory. */
 const MAX_NESTING_DEPTH = 200

@@ -13,8 +13,8 @@ import type {
   Mapping,
   NullableMapping,
 } from '../composeFile.ts'
-import { ifDefined, type Json, unlessEmpty } from '../convert/converting.ts'
-import { environmentOf, type EnvironmentContext } from './environmentOf.ts'
+import { ifDefined, type Json, unlessEmpty } from '../convert/convertContext.ts'
+import { environmentOf, type EnvironmentContext } from './serviceEnvironment.ts'
 import type { Path } from './problems.ts'
 import {
   flagOf,
@@ -26,9 +26,9 @@ import {
   textOf,
   textOrTextsOf,
   textsOf,
-} from './reading.ts'
+} from './valueReader.ts'
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
-import { mountsOf, serviceNetworksOf, objectReferencesOf, portsOf } from './usesOf.ts'
+import { mountsOf, serviceNetworksOf, objectReferencesOf, portsOf } from './serviceAttachments.ts'
 
 interface ReadContext {
   readonly tree: Tree | undefined

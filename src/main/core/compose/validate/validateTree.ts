@@ -9,10 +9,10 @@ import {
   describeShape,
 } from '../../../../shared/compose/shape.ts'
 import { assertNever } from '../../../../shared/errors.ts'
-import { parseGoDuration } from '../load/amounts.ts'
+import { parseGoDuration } from '../load/units.ts'
 import { type Path, formatKeyPath, type Problems } from '../load/problems.ts'
 import type { Entry, ListTree, MapTree, Tree } from '../load/tree.ts'
-import { misplacedKeyHint, matchesShape, hintFor, describeLeaf, nameOf, truncate } from './fitting.ts'
+import { misplacedKeyHint, matchesShape, hintFor, describeLeaf, nameOf, truncate } from './typeChecks.ts'
 import { composeOnlyKeyHint, composeOnlySyntaxHint } from './composeOnly.ts'
 import { findClosest } from './suggest.ts'
 

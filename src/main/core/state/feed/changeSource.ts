@@ -2,7 +2,7 @@
 import type { CoalescedSource } from '../../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../../shared/model/cluster.ts'
 import { mergeChanges, splitChange } from './clusterChanges.ts'
-import { WakeableTimer } from '../../jobs/pulse.ts'
+import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
 
 /** Returns an unsubscribe function. */
 export type Subscribe = (listener: (change: ClusterChange) => void) => () => void

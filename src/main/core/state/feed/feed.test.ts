@@ -5,13 +5,13 @@ import { normalizeClusterInfo } from '../records/clusterRecord.ts'
 import manager from '../../../../testing/data/engine/info.json' with { type: 'json' }
 import swarm from '../../../../testing/data/engine/swarm.json' with { type: 'json' }
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
-import { MAX_BATCHED_SERVICES } from '../read/tasksOf.ts'
+import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 import { diffStates, mergeChanges, splitChange, toResetChange } from './clusterChanges.ts'
 import { delayAfterPoll } from './followCluster.ts'
-import { reuseMapById, reuseList } from './keepSame.ts'
-import { withServices, withTasks, type FeedSnapshot } from './picture.ts'
-import { WakeableTimer } from '../../jobs/pulse.ts'
-import { TaskPollScheduler } from './taskAgenda.ts'
+import { reuseMapById, reuseList } from './reuseUnchanged.ts'
+import { withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
+import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
+import { TaskPollScheduler } from './taskPollScheduler.ts'
 
 const before = sampleState({ nodes: [sampleNode()], services: [sampleService()], tasks: [sampleTask()] })
 

@@ -2,11 +2,11 @@
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
-import { ClusterPoller } from './liveReading.ts'
-import type { FeedSnapshot } from './picture.ts'
-import { type WakeableTimer } from '../../jobs/pulse.ts'
+import { ClusterPoller } from './clusterPoller.ts'
+import type { FeedSnapshot } from './feedSnapshot.ts'
+import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readCluster } from './readCluster.ts'
-import type { TaskPollScheduler } from './taskAgenda.ts'
+import type { TaskPollScheduler } from './taskPollScheduler.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 /** A burst of events triggers only one poll. */

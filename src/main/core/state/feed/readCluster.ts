@@ -3,7 +3,7 @@
 import type { Service } from '../../../../shared/model/service.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { runInSlices, type SliceableWork } from '../../jobs/inPortions.ts'
+import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { emptyClusterState } from '../clusterState.ts'
 import { readClusterInfo } from '../read/info.ts'
@@ -12,8 +12,8 @@ import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
 import { streamRawServices } from '../read/rawServices.ts'
 import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
-import { requestAllTasks, listTasksOf, MAX_BATCHED_SERVICES, findServicesOnNodes, tasksByService } from '../read/tasksOf.ts'
-import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './picture.ts'
+import { requestAllTasks, listTasksOf, MAX_BATCHED_SERVICES, findServicesOnNodes, tasksByService } from '../read/tasksByService.ts'
+import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 
 export interface SyncResult {
   readonly snapshot: FeedSnapshot

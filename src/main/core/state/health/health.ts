@@ -6,12 +6,12 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { sharedNames } from '../../../../shared/network/sharedNames.ts'
-import { networkFindings } from './brokenWays.ts'
+import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { memoize } from '../../../../shared/util/remembered.ts'
+import { memoize } from '../../../../shared/util/memoize.ts'
 import { meshCause, meshRemedy, findNodesWithoutMesh } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
-import { describeExpiry, describePressure, type ResourcePressure } from './strain.ts'
+import { describeExpiry, describePressure, type ResourcePressure } from './resourcePressure.ts'
 
 /** `ongoing`: intentional or still within its grace period. It does not affect the overall health. */
 interface Finding extends Omit<HealthReason, 'severity'> {

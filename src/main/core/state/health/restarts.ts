@@ -3,7 +3,7 @@
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { describeTaskFailure } from './failureInWords.ts'
+import { describeTaskFailure } from './taskFailure.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 /** An unexpected task exit. Times are in milliseconds. */

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestStream } from '../../docker/ask.ts'
+import { requestStream } from '../../docker/readRequests.ts'
 import { jsonLines } from './jsonLines.ts'
 import { readManagerTime } from './managerTime.ts'
 import { normalizeEvent } from '../records/eventRecord.ts'

@@ -1,7 +1,7 @@
 // Logs, events and objects are timestamped with the manager's clock. The local clock may be minutes off.
 import { z } from 'zod'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/readRequests.ts'
 
 const infoTime = z.object({ SystemTime: z.string().nullish() })
 

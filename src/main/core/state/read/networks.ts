@@ -1,8 +1,8 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/ask.ts'
-import { parseList } from '../../docker/fields.ts'
+import { requestJson } from '../../docker/readRequests.ts'
+import { parseList } from '../../docker/fieldSchemas.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
 
 /** All networks the connected manager knows, swarm-scoped first, then by name. GET /networks. */

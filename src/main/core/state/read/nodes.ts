@@ -2,8 +2,8 @@ import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestItems, requestJson } from '../../docker/ask.ts'
-import type { ResponseComparer } from '../../docker/repeatedAnswer.ts'
+import { requestItems, requestJson } from '../../docker/readRequests.ts'
+import type { ResponseComparer } from '../../docker/responseComparer.ts'
 import { normalizeNode } from '../records/nodeRecord.ts'
 
 /** All nodes, managers first, then by name. GET /nodes. @param repeated detects an unchanged response */

@@ -1,8 +1,8 @@
 // Lists raw Docker services with their task counts.
 import type { Engine } from '../../docker/engine.ts'
-import { requestItems, requestJson } from '../../docker/ask.ts'
-import type { ResponseComparer } from '../../docker/repeatedAnswer.ts'
-import { parseList } from '../../docker/fields.ts'
+import { requestItems, requestJson } from '../../docker/readRequests.ts'
+import type { ResponseComparer } from '../../docker/responseComparer.ts'
+import { parseList } from '../../docker/fieldSchemas.ts'
 
 /** GET /services?status=true, which needs API 1.41 for the counts. */
 export async function listRawServices(

@@ -2,16 +2,16 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { memoize } from '../../../../shared/util/remembered.ts'
+import { memoize } from '../../../../shared/util/memoize.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/readRequests.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { evaluateService } from '../health/judgeService.ts'
+import { evaluateService } from '../health/evaluateService.ts'
 import { isIdPrefix, listNodes } from './nodes.ts'
 import { listRawServices } from './rawServices.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { updateExits, noExits, type Exits } from '../health/restarts.ts'
-import { listTasksOf } from './tasksOf.ts'
+import { listTasksOf } from './tasksByService.ts'
 
 /** Information that the feed has and Docker's response lacks. */
 export interface FeedHistory {

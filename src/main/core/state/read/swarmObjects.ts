@@ -3,10 +3,10 @@ import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/readRequests.ts'
 import { isIdPrefix } from './nodes.ts'
 import { collectFromServices } from './rawServices.ts'
-import { parseList } from '../../docker/fields.ts'
+import { parseList } from '../../docker/fieldSchemas.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
 /** Returns a lookup by object id: the services that use the object now, and those that would after a rollback. */

@@ -1,15 +1,15 @@
 // Reads the tasks of one service or one node, never the full task list.
 import type { Task } from '../../../../shared/model/task.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/readRequests.ts'
 import { getNode, listNodes } from './nodes.ts'
-import { parseList } from '../../docker/fields.ts'
+import { parseList } from '../../docker/fieldSchemas.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
 import { collectFromServices } from './rawServices.ts'
 import { updateExits, withRestarts } from '../health/restarts.ts'
 import { inspectService, noHistory, type FeedHistory } from './services.ts'
-import { listTasksOf } from './tasksOf.ts'
+import { listTasksOf } from './tasksByService.ts'
 
 /** The service's task history, by slot and then newest first. @throws AppError `engine.notFound` */
 export async function listServiceTasks(

@@ -1,7 +1,7 @@
 // Resolves networks that services use but GET /networks omits. `host` and `bridge` have swarm-level ids that
 // differ from their ids on each node.
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/readRequests.ts'
 
 /**
  * One GET /networks/{id} per network. Unreadable networks are omitted, because callers can fall back to the id.

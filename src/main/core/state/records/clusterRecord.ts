@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { createNoQuorumError } from '../../docker/swarmError.ts'
 import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
 import { describeExpiredCertificate } from '../expiredCertificate.ts'
-import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fields.ts'
+import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
 const infoRecord = z.object({
   Name: text,

@@ -1,8 +1,8 @@
 // Parses an event from GET /events into a SwarmEvent.
 import { z } from 'zod'
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
-import { describeEvent } from '../eventInWords.ts'
-import { labelMap, oneOf, parseRecord, text, numberOrZero } from '../../docker/fields.ts'
+import { describeEvent } from '../describeEvent.ts'
+import { labelMap, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
 const eventRecord = z.object({
   Type: text,

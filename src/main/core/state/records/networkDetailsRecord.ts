@@ -1,7 +1,7 @@
 // Parses the extra fields of GET /networks/{id}?verbose=true, from the manager or from any node.
 import { z } from 'zod'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
-import { flag, labelMap, list, parseRecord, text } from '../../docker/fields.ts'
+import { flag, labelMap, list, parseRecord, text } from '../../docker/fieldSchemas.ts'
 
 const detailsRecord = z.object({
   Id: z.string().min(1),

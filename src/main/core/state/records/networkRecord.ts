@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Network } from '../../../../shared/model/network.ts'
-import { flag, labelMap, list, oneOf, parseRecord, stackOf, text } from '../../docker/fields.ts'
+import { flag, labelMap, list, oneOf, parseRecord, stackOf, text } from '../../docker/fieldSchemas.ts'
 
 const networkRecord = z.object({
   Id: z.string().min(1),

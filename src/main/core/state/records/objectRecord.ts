@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../../shared/swarm/objectVersion.ts'
-import { labelMap, list, parseRecord, stackOf, text, numberOrZero } from '../../docker/fields.ts'
+import { labelMap, list, parseRecord, stackOf, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
 const driver = z.object({ Name: text }).nullish()
 const objectRecord = z.object({

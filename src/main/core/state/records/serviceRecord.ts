@@ -15,9 +15,9 @@ import {
   time,
   version,
   numberOrZero,
-} from '../../docker/fields.ts'
+} from '../../docker/fieldSchemas.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
-import { requirementsRecord } from './needsRecord.ts'
+import { requirementsRecord } from './requirementsRecord.ts'
 
 const portRecord = z.object({
   Protocol: oneOf(['tcp', 'udp', 'sctp'], 'tcp'),

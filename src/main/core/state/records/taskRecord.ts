@@ -2,9 +2,9 @@
 import { z } from 'zod'
 import type { ServiceMode } from '../../../../shared/model/service.ts'
 import { taskState, type Task } from '../../../../shared/model/task.ts'
-import { withoutMountPasswords } from '../health/mountInWords.ts'
+import { withoutMountPasswords } from '../health/mountFailure.ts'
 import { taskPhaseOf } from '../taskPhase.ts'
-import { oneOf, parseRecord, text, version } from '../../docker/fields.ts'
+import { oneOf, parseRecord, text, version } from '../../docker/fieldSchemas.ts'
 
 const state = oneOf(taskState.options, 'new')
 

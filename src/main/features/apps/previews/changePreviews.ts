@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { isAutomatic, previewSettingsLabel, previewsOf } from '../../../../shared/apps/appPreviews.ts'
 import { previewSettings } from '../../../../shared/model/appPreview.ts'
-import type { AcceptedAction } from '../../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../../core/actions/define.ts'
@@ -10,9 +10,9 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
 import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
-import { resolveAppResources } from '../lookAround.ts'
-import { environmentOf, inheritEnvironment, describeSharedResources, getSharedResources } from './inherit.ts'
-import { readParentApp } from './makePreview.ts'
+import { resolveAppResources } from '../resolveAppResources.ts'
+import { environmentOf, inheritEnvironment, describeSharedResources, getSharedResources } from './inheritance.ts'
+import { readParentApp } from './createPreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 

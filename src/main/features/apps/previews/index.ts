@@ -9,13 +9,13 @@ import { contextFromFiles, type BuildContext, type ExpiringStore } from '../../i
 import type { Core } from '../../../core/core.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import type { GitDeps } from '../../../core/git/cloneGit.ts'
-import type { AppStore } from '../../../core/store/appBook.ts'
+import type { AppStore } from '../../../core/store/appStore.ts'
 import { labelsOf } from '../appSpec.ts'
-import { detectAppInContext } from '../lookAtSource.ts'
-import { environmentOf, getSharedResources } from './inherit.ts'
-import { readParentApp } from './makePreview.ts'
+import { detectAppInContext } from '../inspectSource.ts'
+import { environmentOf, getSharedResources } from './inheritance.ts'
+import { readParentApp } from './createPreview.ts'
 import { createRepositories, type Repositories } from './repositories.ts'
-import { PreviewReconciler } from './tendPreviews.ts'
+import { PreviewReconciler } from './previewReconciler.ts'
 
 interface PreviewsDeps {
   readonly git: GitDeps

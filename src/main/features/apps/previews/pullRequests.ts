@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
-import { tryParseJson } from '../../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import type { GitDeps } from '../../../core/git/cloneGit.ts'
 import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
 

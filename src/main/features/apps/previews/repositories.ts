@@ -2,7 +2,7 @@
 import type { AppSource, AppOverrides } from '../../../../shared/model/app.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
 import { listBranches, type Branches, type GitDeps } from '../../../core/git/cloneGit.ts'
-import { inspectSource, type InspectedSource } from '../lookAtSource.ts'
+import { inspectSource, type InspectedSource } from '../inspectSource.ts'
 import { getPullRequest, listOpenPullRequests } from './pullRequests.ts'
 
 /** All methods throw `git.*`. Git servers have rate limits, so `maxAgeMs` allows a cached response. */

@@ -8,7 +8,7 @@ import { formatList } from '../../../core/actions/consequence.ts'
 import type { Core } from '../../../core/core.ts'
 import { parseRepositoryUrl } from '../../../core/git/gitAddress.ts'
 import { owners } from '../../../core/store/secrets.ts'
-import { createWebhookStore } from '../../../core/store/webhookBook.ts'
+import { createWebhookStore } from '../../../core/store/webhookStore.ts'
 import type { FollowedRepository } from '../watchCommits.ts'
 import { generateSecret, parseRepositoryName, senderOf, verifySignature } from './signature.ts'
 

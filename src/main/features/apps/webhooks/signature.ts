@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
 import type { WebhookDelivery } from '../../../../shared/model/webhook.ts'
-import { tryParseJson } from '../../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { tokensMatch } from '../../people/index.ts'
 
 const prefix = 'whsec_'

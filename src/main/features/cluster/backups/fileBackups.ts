@@ -2,8 +2,8 @@
 // Writes are atomic.
 import { chmod, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { AppError } from '../../../../shared/errors.ts'
-import { tryParseJson } from '../../../core/platform/jsonOf.ts'
-import { createImporter } from './adoptedBackups.ts'
+import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { createImporter } from './importBackups.ts'
 import {
   archiveSuffix,
   getArchivePath,
@@ -21,7 +21,7 @@ import {
   type Manifest,
 } from './backupFolder.ts'
 import type { Backups } from './backups.ts'
-import { readChunks, computeChecksum, writePrivateFile, type Checksum } from './fileBytes.ts'
+import { readChunks, computeChecksum, writePrivateFile, type Checksum } from './checksummedFile.ts'
 
 /**
  * @param folder created on first use. Other Swarmdeck processes and the user may also add files to it.

@@ -15,7 +15,7 @@ import {
   removeFolder,
   type LabInstance,
 } from '../../../../testing/lab/raftApp.ts'
-import { killDuringStep } from '../../../../testing/lab/killAmid.ts'
+import { killDuringStep } from '../../../../testing/lab/killDuringStep.ts'
 
 const running = { state: 'running' } as const
 

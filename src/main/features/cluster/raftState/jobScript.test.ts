@@ -13,7 +13,7 @@ import {
 } from '../../../../testing/cluster/jobFixture.ts'
 import { cleanupScript } from './jobScript.ts'
 import { changes } from './stateChanges.ts'
-import { processFunctions } from './lookScript.ts'
+import { processFunctions } from './inspectScript.ts'
 
 const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`], { encoding: 'utf8' })
 

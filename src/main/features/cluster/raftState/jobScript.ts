@@ -3,7 +3,7 @@
 // Docker. It reports progress as one line in the `status` file of its working directory.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { serviceCommand, type EngineService } from './engineService.ts'
-import { findEngine, processFunctions } from './lookScript.ts'
+import { findEngine, processFunctions } from './inspectScript.ts'
 
 export interface Job {
   readonly rootDir: string

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { waitForExit, createFakeJobNode, type FakeJobNode } from '../../../../testing/cluster/jobFixture.ts'
 import { changes } from './stateChanges.ts'
-import { commitScript } from './workplace.ts'
+import { commitScript } from './workDir.ts'
 
 describe('a restored state during its trial period', () => {
   let machine: FakeJobNode

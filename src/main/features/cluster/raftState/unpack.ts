@@ -2,10 +2,10 @@
 import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
 import { AppError } from '../../../../shared/errors.ts'
-import { isExpired } from './look.ts'
+import { isExpired } from './inspectNode.ts'
 import { adaptAddresses, parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
-import { isLocked, decryptNodeKey } from './unlockedKey.ts'
-import type { WorkDir } from './workplace.ts'
+import { isLocked, decryptNodeKey } from './decryptNodeKey.ts'
+import type { WorkDir } from './workDir.ts'
 
 /** Throws `backup.damaged` if the data is not gzip. */
 export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {

@@ -11,7 +11,7 @@ import {
   removeFolder,
   type LabInstance,
 } from '../../../../testing/lab/raftApp.ts'
-import { decryptNodeKey } from '../raftState/unlockedKey.ts'
+import { decryptNodeKey } from '../raftState/decryptNodeKey.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
 const certificates = '/var/lib/docker/swarm/certificates'

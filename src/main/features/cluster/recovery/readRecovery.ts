@@ -12,7 +12,7 @@ import { describeExpiredCertificate } from '../../../core/state/expiredCertifica
 import { readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { ClusterTools } from '../tools.ts'
-import { type ProbedManager, isUp, type ConnectedNodeState } from './recoveryScene.ts'
+import { type ProbedManager, isUp, type ConnectedNodeState } from './recoveryContext.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
 export interface RecoveryDeps {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
-import type { RecoveryContext, RecoveryStep, ProbedManager } from './recoveryScene.ts'
+import type { RecoveryContext, RecoveryStep, ProbedManager } from './recoveryContext.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
 const manager = (

@@ -19,7 +19,7 @@ import {
   formatUtcTime,
   hostOf,
   isUp,
-} from './recoveryScene.ts'
+} from './recoveryContext.ts'
 
 export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
   const { managers, quorum, downNodes } = context

@@ -2,9 +2,9 @@
 // data is deleted first.
 import { chmodSync, closeSync, openSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
-import { blockMs, resolutions } from './grains.ts'
-import { mergeValues, type BlockFile, type StoredBlock } from './historyBook.ts'
-import type { SeriesKey, Subject } from './lines.ts'
+import { blockMs, resolutions } from './resolutions.ts'
+import { mergeValues, type BlockFile, type StoredBlock } from './historyStore.ts'
+import type { SeriesKey, Subject } from './series.ts'
 
 const SCHEMA_VERSION = 1
 const PAGE_BYTES = 4096

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { expectMode } from '../../../../testing/platform/platformFixture.ts'
 import { openBlockFile } from './blockFile.ts'
 import { openHistory, type History } from './history.ts'
-import type { StoredBlock } from './historyBook.ts'
-import type { Sample } from './lines.ts'
+import type { StoredBlock } from './historyStore.ts'
+import type { Sample } from './series.ts'
 
 let folder = ''
 let logged: string[] = []

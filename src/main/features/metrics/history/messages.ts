@@ -1,7 +1,7 @@
 // Messages between the main thread and the history worker.
-import type { HistoryRange } from './grains.ts'
-import type { HistoryData } from './historyBook.ts'
-import type { Batch, Subject } from './lines.ts'
+import type { HistoryRange } from './resolutions.ts'
+import type { HistoryData } from './historyStore.ts'
+import type { Batch, Subject } from './series.ts'
 
 export interface HistoryWorkerData {
   readonly path: string

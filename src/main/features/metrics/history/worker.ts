@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './blockFile.ts'
-import { HistoryStore } from './historyBook.ts'
+import { HistoryStore } from './historyStore.ts'
 import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
 
 /** If the process is killed, at most this much history is lost. */

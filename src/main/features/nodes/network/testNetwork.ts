@@ -2,11 +2,11 @@
 import { reachPort, type ReachPort } from '../../../../shared/model/machineCheck.ts'
 import type { BrokenRoute, NetworkNode, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import type { PacketLossCause } from './explainLoss.ts'
-import { diagnoseRoutes } from './explainWays.ts'
-import { startProbers } from './openStations.ts'
-import type { Prober } from './station.ts'
-import type { ProbeResult, NetworkRoute } from './tryWays.ts'
+import type { PacketLossCause } from './explainPacketLoss.ts'
+import { diagnoseRoutes } from './diagnoseRoutes.ts'
+import { startProbers } from './startProbers.ts'
+import type { Prober } from './prober.ts'
+import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
 
 export interface NetworkTestOptions {
   readonly nodes: readonly Pick<NetworkNode, 'id' | 'name' | 'address' | 'manager'>[]

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
-import { startWithSwarm, createDraft, createSetupEnv } from '../../../../testing/setup/programFixture.ts'
+import { startWithSwarm, createDraft, createSetupEnv } from '../../../../testing/setup/appFixture.ts'
 
 it('puts a joining server on the network of the existing nodes, even if none of them has a connection', async () => {
   const env = await createSetupEnv(2)

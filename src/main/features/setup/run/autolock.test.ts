@@ -17,7 +17,7 @@ import {
   undoSetup,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../../testing/setup/programFixture.ts'
+} from '../../../../testing/setup/appFixture.ts'
 import { restartLocked, matchCertificate } from '../../../../testing/setup/lockingFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 

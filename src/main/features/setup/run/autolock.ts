@@ -17,8 +17,8 @@ import { retryIfStalled, isLeaderless } from '../../../core/state/leaderless.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './lockedEngine.ts'
 import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'
-import { assertUnlocked } from './sameSwarm.ts'
-import type { RunContext, StepHandler } from './work.ts'
+import { assertUnlocked } from './swarmOwnership.ts'
+import type { RunContext, StepHandler } from './stepHandler.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
 /** How long an unlocked manager has to find the leader. */

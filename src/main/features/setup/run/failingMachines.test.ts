@@ -11,7 +11,7 @@ import {
   undoSetup,
   type RunResult,
   type FakeSetupApp,
-} from '../../../../testing/setup/programFixture.ts'
+} from '../../../../testing/setup/appFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)

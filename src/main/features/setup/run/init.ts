@@ -1,8 +1,8 @@
 // Creates the swarm on its first manager.
 import { initSwarm, leaveSwarm, readMembership } from '../../../core/docker/membership.ts'
 import { poolsOf, setupLabel } from '../plan.ts'
-import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from './sameSwarm.ts'
-import { engineOf, machineOf, type RunContext, type StepHandler } from './work.ts'
+import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from './swarmOwnership.ts'
+import { engineOf, machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 
 /** The swarm is labeled with the setup ID, so it can be recognized if the /swarm/init response is lost. */
 export const init: StepHandler = {

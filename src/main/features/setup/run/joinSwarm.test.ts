@@ -12,7 +12,7 @@ import {
   findStep,
   undoSetup,
   type SetupTestEnv,
-} from '../../../../testing/setup/programFixture.ts'
+} from '../../../../testing/setup/appFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)

@@ -10,7 +10,7 @@ import {
   type CrashPoint,
   type RunResult,
   type FakeSetupApp,
-} from '../../../../testing/setup/programFixture.ts'
+} from '../../../../testing/setup/appFixture.ts'
 
 const names = ['m1', 'm2', 'm3']
 

@@ -2,8 +2,8 @@ import { AppError } from '../../../../shared/errors.ts'
 import { leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './lockedEngine.ts'
-import { canForceLeave, assertUnlocked } from './sameSwarm.ts'
-import { engineOf, type RunContext } from './work.ts'
+import { canForceLeave, assertUnlocked } from './swarmOwnership.ts'
+import { engineOf, type RunContext } from './stepHandler.ts'
 
 /**
  * Forces a server to leave this run's swarm. A server that has moved to another swarm is not changed.

@@ -5,7 +5,7 @@ import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { dockerRootDir } from '../../cluster/index.ts'
 import { parseMachine } from '../probe/machine/parseMachine.ts'
 import type { MachineSpec } from '../setupDocument.ts'
-import type { RunContext } from './work.ts'
+import type { RunContext } from './stepHandler.ts'
 
 /**
  * Returns `untold` if the certificate cannot be read. A run saves the swarm ID long before it turns autolock

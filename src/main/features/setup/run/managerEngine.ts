@@ -3,7 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
-import type { RunContext } from './work.ts'
+import type { RunContext } from './stepHandler.ts'
 
 const PING_TIMEOUT_MS = 5000
 

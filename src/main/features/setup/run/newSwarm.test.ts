@@ -13,7 +13,7 @@ import {
   undoSetup,
   type FakeSetupApp,
   type SetupTestEnv,
-} from '../../../../testing/setup/programFixture.ts'
+} from '../../../../testing/setup/appFixture.ts'
 
 const names = ['m1', 'm2', 'm3', 'm4']
 const allNodes = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']

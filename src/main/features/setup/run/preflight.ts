@@ -7,8 +7,8 @@ import { listNodes } from '../../../core/state/read/nodes.ts'
 import { findStaleAddress, assertNoStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { unlockMachine } from './autolock.ts'
-import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError } from './sameSwarm.ts'
-import { withMachineName, engineOf, type RunContext, type StepHandler } from './work.ts'
+import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError } from './swarmOwnership.ts'
+import { withMachineName, engineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 
 export const preflight: StepHandler = {
   timeoutMs: 100_000,

@@ -1,7 +1,7 @@
 // Applies a selected fix to a server before it joins, and logs the output.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
-import type { StepHandler } from './work.ts'
+import type { StepHandler } from './stepHandler.ts'
 
 /** Installing Docker on a slow server can take a long time. */
 const REPAIR_TIMEOUT_MS = 20 * 60_000

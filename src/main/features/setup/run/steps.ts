@@ -7,12 +7,12 @@ import type { MachineSpec } from '../setupDocument.ts'
 import { lock } from './autolock.ts'
 import { init } from './init.ts'
 import { join } from './join.ts'
-import { skipMachine } from './leaveOut.ts'
+import { skipMachine } from './skipMachine.ts'
 import { preflight } from './preflight.ts'
 import { prepare } from './prepare.ts'
-import { checkSwarmUsage, removeMachine } from './takeOut.ts'
+import { checkSwarmUsage, removeMachine } from './removeMachine.ts'
 import { verify } from './verify.ts'
-import { toStep, type RunState, type StepHandler } from './work.ts'
+import { toStep, type RunState, type StepHandler } from './stepHandler.ts'
 
 /**
  * Each step first checks whether it is already done, so running all of them again resumes a stopped run.

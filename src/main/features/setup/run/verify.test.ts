@@ -7,7 +7,7 @@ import {
   runSetup,
   findStep,
   type SetupTestEnv,
-} from '../../../../testing/setup/programFixture.ts'
+} from '../../../../testing/setup/appFixture.ts'
 import { describeReadiness } from './verify.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 

@@ -7,10 +7,10 @@ import { overlayOptions } from '../overlayOptions.ts'
 import { testResourceName } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { managerEngine } from './managerEngine.ts'
-import { removeOrphanedNodes } from './neverJoined.ts'
-import { waitForNodes } from './nodeObject.ts'
-import { notReadyHint, repairOverlayNetworking, READY_TIMEOUT_MS, restartDocker, RESTART_BUDGET_MS } from './startAgain.ts'
-import type { RunContext, StepHandler } from './work.ts'
+import { removeOrphanedNodes } from './orphanedNodes.ts'
+import { waitForNodes } from './nodeOperations.ts'
+import { notReadyHint, repairOverlayNetworking, READY_TIMEOUT_MS, restartDocker, RESTART_BUDGET_MS } from './restartDocker.ts'
+import type { RunContext, StepHandler } from './stepHandler.ts'
 import {
   isMtuProblem,
   type OverlayPair,

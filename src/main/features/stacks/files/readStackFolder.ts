@@ -9,7 +9,7 @@ import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { expandPath, isInsideFolder, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { findReferencedFiles } from './referredFiles.ts'
+import { findReferencedFiles } from './referencedFiles.ts'
 
 const composeNames = [
   'compose.yaml',

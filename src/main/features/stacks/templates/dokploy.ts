@@ -9,7 +9,7 @@ import {
   type TemplateField,
 } from '../../../../shared/model/template.ts'
 import { escapeDollars } from '../../../core/compose/load/envStatement.ts'
-import { generateValue } from './generate.ts'
+import { generateValue } from './generateValue.ts'
 import { parseLenientToml } from './lenientToml.ts'
 import { digestOf, summarizeCompose, type RenderedTemplate, type Template, type RenderOptions } from './template.ts'
 

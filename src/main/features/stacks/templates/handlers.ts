@@ -1,7 +1,7 @@
 import type { Handlers } from '../../../../shared/contract/index.ts'
-import type { Catalogs } from './catalogues.ts'
+import type { Catalogs } from './catalogs.ts'
 import { fillTemplate } from './fillTemplate.ts'
-import { loadBuiltInTemplates, type TemplateLibrary } from './shelf.ts'
+import { loadBuiltInTemplates, type TemplateLibrary } from './templateLibrary.ts'
 
 export const templatesHandlers = (library: TemplateLibrary, catalogs: Catalogs): Handlers['templates'] => ({
   list: async () => {

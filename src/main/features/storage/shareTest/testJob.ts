@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { requestStream } from '../../../core/docker/ask.ts'
-import { list, parseList, parseRecord, text } from '../../../core/docker/fields.ts'
+import { requestStream } from '../../../core/docker/readRequests.ts'
+import { list, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 
 /** Set to the test's ID on its services, containers and volumes, so that leftovers can be found after a crash. */
 export const testLabel = 'swarmdeck.share-test'

@@ -3,14 +3,14 @@
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/share.ts'
-import { capitalize } from '../../../../shared/text/words.ts'
+import { capitalize } from '../../../../shared/text/strings.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { Semaphore } from '../../../core/jobs/slots.ts'
+import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountInWords.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
 import { checkShareTarget, containerRunner, describeShareFix, findShareFix } from '../shareTarget.ts'
 import {
   removeLeftovers,

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { joinPath } from '../../../../shared/model/containerFile.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { requestStream } from '../../../core/docker/ask.ts'
+import { requestStream } from '../../../core/docker/readRequests.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import type { ListedFile, Listing } from './listFolder.ts'
 

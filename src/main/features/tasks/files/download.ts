@@ -2,7 +2,7 @@
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containerFile.ts'
-import { execStream } from '../../../core/docker/execIn.ts'
+import { execStream } from '../../../core/docker/containerExec.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { readArchive, statPath, type PathStat } from './archive.ts'
 

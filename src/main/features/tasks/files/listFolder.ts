@@ -2,7 +2,7 @@
 // or has no shell, falls back to Docker's archive API, which transfers the whole subtree.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ContainerFile } from '../../../../shared/model/containerFile.ts'
-import { execInContainer, type ExecResult } from '../../../core/docker/execIn.ts'
+import { execInContainer, type ExecResult } from '../../../core/docker/containerExec.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { listArchive } from './archive.ts'
 

@@ -1,7 +1,7 @@
 // Apps built from Git repositories. Unlike the actions, these routes use snake_case fields.
 import { z } from 'zod'
 import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
-import { acceptDataLoss } from '../../../../shared/actions/describe.ts'
+import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { appSource, appOverrides, type App } from '../../../../shared/model/app.ts'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { truncationMarker, type LogItem } from '../../../../shared/model/logLine.ts'
-import { parseServiceBody, serviceBody } from '../draft.ts'
+import { parseServiceBody, serviceBody } from '../serviceBody.ts'
 import { atField, operationQuery, runAction } from '../operation.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'

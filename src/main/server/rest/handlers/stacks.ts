@@ -1,7 +1,7 @@
 // Deploys a stack file with the same result as `docker stack deploy`.
 import { homedir } from 'node:os'
 import { z } from 'zod'
-import { acceptDataLoss } from '../../../../shared/actions/describe.ts'
+import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { resolveImage, stackFile, stackName, type StackSource } from '../../../../shared/model/stack.ts'

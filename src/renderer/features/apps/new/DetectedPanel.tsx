@@ -1,6 +1,6 @@
 // Shows the detected build settings as editable fields, next to the Dockerfile generated from them.
 import { Button, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core'
-import { findBuildSecrets, findStages, defaultStage } from '../../../../shared/apps/dockerfileParts.ts'
+import { findBuildSecrets, findStages, defaultStage } from '../../../../shared/apps/parseDockerfile.ts'
 import { useId } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { appType, type AppPlan } from '../../../../shared/model/app.ts'
@@ -8,13 +8,13 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { useSecretStorageNote } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
 import { CodeEditor } from '../../stacks/editor/CodeEditor.tsx'
 import { noNames } from '../../stacks/editor/composeAssist.ts'
-import { typeNames } from '../appWords.ts'
+import { typeNames } from '../appDisplay.ts'
 import classes from './NewApp.module.css'
 import type { Edits, SaveDockerfileOption } from './newApp.ts'
-import { VariablesEditor } from './VariablesPart.tsx'
+import { VariablesEditor } from './VariablesEditor.tsx'
 
 export interface DetectedPanelProps {
   readonly plan: AppPlan

@@ -10,7 +10,7 @@ import {
   accessibilityFindings,
   renderCluster,
   type FakeHandlers,
-} from '../../../../testing/renderer/testCluster.tsx'
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { NewAppPage } from './NewAppPage.tsx'
 
 const plan: AppPlan = {

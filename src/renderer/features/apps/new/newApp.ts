@@ -1,6 +1,6 @@
 // The New app form's model: combines detected settings with the user's edits, which always take precedence.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/dockerfileParts.ts'
+import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/parseDockerfile.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import type { AppPlan, AppSource, AppType, AppOverrides, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'

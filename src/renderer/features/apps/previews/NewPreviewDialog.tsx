@@ -9,9 +9,9 @@ import { errorData } from '../../../api/followStream.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
-import { placeholderAction } from '../../actions/unasked.ts'
+import { placeholderAction } from '../../actions/placeholderAction.ts'
 import classes from '../Apps.module.css'
-import { formatSource } from '../appWords.ts'
+import { formatSource } from '../appDisplay.ts'
 import { RepositoryLogin } from '../RepositoryLogin.tsx'
 
 interface NewPreviewProps {

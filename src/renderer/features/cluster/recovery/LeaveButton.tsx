@@ -1,7 +1,7 @@
 // Works even if the cluster state cannot be loaded.
 import { Button } from '@mantine/core'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { useActionDialog } from '../../actions/useAct.tsx'
+import { useActionDialog } from '../../actions/useActionDialog.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 
 /** @param force required for managers, including locked ones */

@@ -14,7 +14,7 @@ import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { LeaveButton } from './LeaveButton.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
 import classes from './Recovery.module.css'
-import { ProblemLayout } from './Situation.tsx'
+import { ProblemLayout } from './ProblemLayout.tsx'
 
 export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
   return (

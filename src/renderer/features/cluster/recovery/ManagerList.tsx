@@ -5,10 +5,10 @@ import type { Connection } from '../../../../shared/model/connection.ts'
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { address } from '../../../api/addresses.ts'
 import { useConnections } from '../../../api/cluster.ts'
-import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { useConnectionDialogs } from '../../connections/connectionDialogsContext.ts'
-import { suggestManagerConnection, findSavedConnection } from './managerPlace.ts'
-import { getManagerStatus } from './outlookWords.ts'
+import { suggestManagerConnection, findSavedConnection } from './managerConnection.ts'
+import { getManagerStatus } from './managerStatus.ts'
 import classes from './Recovery.module.css'
 
 export interface ManagerListProps {

@@ -20,9 +20,9 @@ import { RestoreDialog } from '../RestoreDialog.tsx'
 import { AvailabilitySelect } from './AvailabilitySelect.tsx'
 import { InitDialog } from './InitDialog.tsx'
 import classes from './Recovery.module.css'
-import { ProblemLayout } from './Situation.tsx'
+import { ProblemLayout } from './ProblemLayout.tsx'
 import { useAddresses } from './useAddresses.ts'
-import { useRecoveryInProgress } from './useUnderWay.ts'
+import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
 
 export interface ProblemPageProps {
   readonly connection: Connection

@@ -7,7 +7,7 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { knownManagersQuery } from '../../../api/queries.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { ConnectTo } from './ManagerList.tsx'
-import { findSavedConnection } from './managerPlace.ts'
+import { findSavedConnection } from './managerConnection.ts'
 import classes from './Recovery.module.css'
 
 interface OtherManagersProps {

@@ -1,7 +1,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { renderCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 import { RecoveryPage } from './RecoveryPage.tsx'
 

@@ -10,15 +10,15 @@ import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
-import { useActionDialog } from '../../actions/useAct.tsx'
+import { useActionDialog } from '../../actions/useActionDialog.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
-import { RecoveryActionForm } from '../KeyedAction.tsx'
+import { RecoveryActionForm } from '../RecoveryActionForm.tsx'
 import { RestoreDialog } from '../RestoreDialog.tsx'
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 import { ConnectTo } from './ManagerList.tsx'
 import classes from './Recovery.module.css'
-import { useRecoveryInProgress } from './useUnderWay.ts'
+import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
 
 export interface RecoveryStepsProps {
   readonly connection: Connection

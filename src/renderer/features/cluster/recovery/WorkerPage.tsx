@@ -10,7 +10,7 @@ import typography from '../../../ui/typography.module.css'
 import { LeaveButton } from './LeaveButton.tsx'
 import { ManagerList } from './ManagerList.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
-import { ProblemLayout } from './Situation.tsx'
+import { ProblemLayout } from './ProblemLayout.tsx'
 import classes from './Recovery.module.css'
 
 export function WorkerPage({ connection, onRefresh }: ProblemPageProps) {

@@ -9,7 +9,7 @@ import {
   accessibilityFindings,
   renderCluster,
   type FakeHandlers,
-} from '../../../../testing/renderer/testCluster.tsx'
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../../testing/renderer/previewFixture.ts'
 import { ClusterProblem } from '../../frame/ClusterProblem.tsx'

@@ -3,8 +3,8 @@ import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import { suggestAdvertiseAddress, hostOf } from './advertise.ts'
 import { emptyInit, readInit } from './InitDialog.tsx'
 import { emptyJoin, parseJoinCommand, readJoin } from './NoSwarmPage.tsx'
-import { suggestManagerConnection, findSavedConnection } from './managerPlace.ts'
-import { describeQuorum } from './outlookWords.ts'
+import { suggestManagerConnection, findSavedConnection } from './managerConnection.ts'
+import { describeQuorum } from './managerStatus.ts'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
 const ssh = (host: string) => ({

@@ -1,7 +1,7 @@
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
 import { useClusterSelect } from '../../../api/cluster.ts'
-import { useMetrics } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/metrics.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'

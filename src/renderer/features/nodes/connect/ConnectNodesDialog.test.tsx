@@ -8,7 +8,7 @@ import {
   accessibilityFindings,
   renderCluster,
   type FakeHandlers,
-} from '../../../../testing/renderer/testCluster.tsx'
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { nodeLink } from '../../../../testing/renderer/nodeFixtures.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 

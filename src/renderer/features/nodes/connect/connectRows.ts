@@ -6,8 +6,8 @@ import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeLink.
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { LabeledStatus } from '../../../ui/status.ts'
 import { emptyForm, emptyHop, formOf, readForm, type HopForm } from '../../connections/connectionForm.ts'
-import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
-import { linkStatus } from '../linkWords.ts'
+import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
+import { linkStatus } from '../nodeLinkFormat.ts'
 
 /** `connection`: the cluster's credentials. `shared`: entered once for several nodes. `own`: for this node only. */
 export type LoginChoice = 'connection' | 'shared' | 'own'

@@ -8,9 +8,9 @@ import { errorData } from '../../../api/followStream.ts'
 import { keys } from '../../../api/queries.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { HopForm } from '../../connections/connectionForm.ts'
-import { trustKeys, useKeyComparison, type KeyComparison } from '../../connections/KeysToCompare.tsx'
-import { needsUserInput } from '../../connections/hostKeyDetails.ts'
-import { notifyError } from '../../connections/tellFailure.ts'
+import { trustKeys, useKeyComparison, type KeyComparison } from '../../connections/HostKeyComparison.tsx'
+import { needsUserInput } from '../../connections/sshErrorDetails.ts'
+import { notifyError } from '../../connections/notifyError.ts'
 import { useNodeLinks } from '../useNodeLinks.ts'
 import {
   toConnectRow,

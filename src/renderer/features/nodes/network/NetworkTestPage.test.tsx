@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import type { BrokenRoute, NetworkState, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
-import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { NetworkTestPage } from './NetworkTestPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'

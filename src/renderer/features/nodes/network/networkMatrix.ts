@@ -8,7 +8,7 @@ import {
   type NetworkTest,
 } from '../../../../shared/model/networkTest.ts'
 import { formatCount, formatList } from '../../../ui/format.ts'
-import type { CellState, PairCell } from './PairGrid.tsx'
+import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 
 /** In the order of a cell's squares. */
 export const ports: readonly { readonly port: ReachPort; readonly label: string; readonly purpose: string }[] = [

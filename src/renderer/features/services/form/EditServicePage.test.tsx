@@ -2,7 +2,7 @@ import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
 import { connection, service } from '../../../../testing/renderer/apiFixtures.ts'
-import { renderCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { EditServicePage } from './EditServicePage.tsx'
 
 it('shows an explanation and a link to the service instead of the form on a read-only connection', async () => {

@@ -2,7 +2,7 @@
 import { ActionIcon, Button } from '@mantine/core'
 import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
-import { matchesQuery, useFormPage, type FieldChange } from './formFrame.ts'
+import { matchesQuery, useFormPage, type FieldChange } from './formPageContext.ts'
 import classes from './ServiceForm.module.css'
 import typography from '../../../ui/typography.module.css'
 

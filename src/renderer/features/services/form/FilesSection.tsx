@@ -1,7 +1,7 @@
 // Mounts secrets and configs as files in the container. Their contents are never read here.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { searchableSelectProps } from '../../../ui/searched.ts'
+import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'

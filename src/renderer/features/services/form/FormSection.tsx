@@ -2,7 +2,7 @@
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '../../../ui/format.ts'
-import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formFrame.ts'
+import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formPageContext.ts'
 import classes from './ServiceForm.module.css'
 
 export interface FormSectionProps {

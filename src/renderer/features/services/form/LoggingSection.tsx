@@ -2,7 +2,7 @@ import { Autocomplete } from '@mantine/core'
 import { FieldRow } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { PairRows } from './PairsSection.tsx'
+import { PairRows } from './KeyValueSections.tsx'
 
 const drivers = [
   'json-file',

@@ -3,7 +3,7 @@ import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { formatListItem } from './itemWords.ts'
+import { formatListItem } from './formatListItem.ts'
 import { RemoveButton } from './RemoveButton.tsx'
 import classes from './ServiceForm.module.css'
 

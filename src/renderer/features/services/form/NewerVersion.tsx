@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
 import { keys } from '../../../api/queries.ts'
-import { useStacksBlock } from '../../people/useOwnStacks.ts'
+import { useStacksBlock } from '../../people/useStackScope.ts'
 
 export interface NewerVersionProps {
   /** Includes the tag, such as `nginx:1.27`. */

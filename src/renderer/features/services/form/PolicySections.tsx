@@ -2,7 +2,7 @@
 import { SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { getSettingRow, type SingleField } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
-import { useFormPage } from './formFrame.ts'
+import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { SettingRows } from './SettingRows.tsx'

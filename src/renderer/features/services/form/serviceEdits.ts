@@ -11,7 +11,7 @@ import {
 } from '../../../../shared/services/serviceSettings.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { imageParts } from '../../../ui/format.ts'
-import { formatListItem } from './itemWords.ts'
+import { formatListItem } from './formatListItem.ts'
 import { createFieldParser, toDraft, type FormValues, type PairValues } from './formValues.ts'
 import { formFields, isExtra, toFormValues, isTouched, getFormValue, type FormField } from './specForm.ts'
 

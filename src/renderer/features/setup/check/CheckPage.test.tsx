@@ -2,8 +2,8 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
-import { accessibilityFindings } from '../../../../testing/renderer/testCluster.tsx'
-import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/drawSetup.tsx'
+import { accessibilityFindings } from '../../../../testing/renderer/renderCluster.tsx'
+import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/renderSetup.tsx'
 import {
   withPasswordRequired,
   checkedSetup,

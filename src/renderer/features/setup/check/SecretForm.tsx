@@ -6,9 +6,9 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import typography from '../../../ui/typography.module.css'
-import { useSecretStorageNote } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
 import { useSetup } from '../setupContext.ts'
-import { similarPrompts, toSubmission, type SecretPrompt } from './secretAsks.ts'
+import { similarPrompts, toSubmission, type SecretPrompt } from './secretPrompts.ts'
 import classes from '../Setup.module.css'
 
 const labels: Readonly<Record<SecretPrompt['kind'], string>> = {

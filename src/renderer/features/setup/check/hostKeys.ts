@@ -1,7 +1,7 @@
 // Collects the host keys that the user has not verified yet.
 import type { Finding, Setup } from '../../../../shared/model/setup.ts'
-import { hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
-import type { KeyToCompare } from '../../connections/KeysToCompare.tsx'
+import { hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
+import type { KeyToCompare } from '../../connections/HostKeyComparison.tsx'
 
 const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
   const error = findings.find((each) => each.error?.code === 'ssh.hostKeyUnknown')?.error

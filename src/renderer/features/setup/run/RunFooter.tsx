@@ -11,9 +11,9 @@ import { ConfirmDialog } from '../../../ui/ConfirmDialog.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatList, formatPlural } from '../../../ui/format.ts'
-import { notifyError } from '../../connections/tellFailure.ts'
+import { notifyError } from '../../connections/notifyError.ts'
 import { useSetup } from '../setupContext.ts'
-import { useAsyncRequest } from '../useDeed.ts'
+import { useAsyncRequest } from '../useAsyncRequest.ts'
 import classes from '../Setup.module.css'
 
 export interface RunControls {

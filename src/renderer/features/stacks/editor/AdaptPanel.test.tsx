@@ -2,7 +2,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { source } from '../../../../testing/renderer/stackFixtures.ts'
 import { AdaptPanel } from './AdaptPanel.tsx'
 

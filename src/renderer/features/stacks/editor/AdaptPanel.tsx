@@ -13,7 +13,7 @@ import { errorData } from '../../../api/followStream.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
-import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
 import type { Status } from '../../../ui/status.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
@@ -21,7 +21,7 @@ import { BuildDialog, useBuildNodes } from '../BuildDialog.tsx'
 import { sourceKey } from '../sourceKey.ts'
 import classes from './Editor.module.css'
 import { byPosition } from './problemOrder.ts'
-import { useStacksBlock } from '../../people/useOwnStacks.ts'
+import { useStacksBlock } from '../../people/useStackScope.ts'
 
 export interface AdaptPanelProps {
   readonly stack: string

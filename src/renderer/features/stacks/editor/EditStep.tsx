@@ -4,7 +4,7 @@ import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@table
 import { useId, useState } from 'react'
 import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
-import { DetailHeader } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../../ui/format.ts'
@@ -23,7 +23,7 @@ import { useStackCheck } from './useStackCheck.ts'
 import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
 import classes from './Editor.module.css'
 import { useRoleBlock } from '../../actions/useBlocked.ts'
-import { useStackScope } from '../../people/useOwnStacks.ts'
+import { useStackScope } from '../../people/useStackScope.ts'
 
 export interface EditStepProps {
   readonly connectionId: string

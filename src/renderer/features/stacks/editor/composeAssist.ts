@@ -3,7 +3,7 @@ import type { Completion, CompletionContext, CompletionResult } from '@codemirro
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
 import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
-import { getClusterCompletions, emptyLiveNames, type LiveNames } from './liveNames.ts'
+import { getClusterCompletions, emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
 /** Names from the files, and names from the cluster for external objects. */

@@ -7,7 +7,7 @@ import { escapePassword } from '../../../../shared/storage/volumeOptions.ts'
 import { emptyFile, fileOf, sourceOf, withText } from './sourceEdits.ts'
 import { draftKey, fingerprint, readDraft, type StackDraft } from './stackDraft.ts'
 import { startingSourceQuery } from './startingSource.ts'
-import { withMount, withVolume } from './volumeInFile.ts'
+import { withMount, withVolume } from './insertVolume.ts'
 
 export interface VolumeForFile {
   readonly name: string

@@ -7,7 +7,7 @@ import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../../api/queries.ts'
 import { shareProfilesQuery } from '../../storage/shareQueries.ts'
 import type { KnownNames } from './composeAssist.ts'
-import { useStacksBlock } from '../../people/useOwnStacks.ts'
+import { useStacksBlock } from '../../people/useStackScope.ts'
 
 export function useKnownNames(check: StackCheck | null): KnownNames {
   const connectionId = useConnectionId()

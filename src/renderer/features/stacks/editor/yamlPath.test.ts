@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { noNames, getCompletions } from './composeAssist.ts'
-import { emptyLiveNames } from './liveNames.ts'
+import { emptyLiveNames } from './clusterCompletions.ts'
 import { getChildIndent, findKeyAt, getYamlPosition } from './yamlPath.ts'
 
 /** `|` marks the cursor. */

@@ -11,8 +11,8 @@ import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
 import { revisionQuery } from '../editor/startingSource.ts'
 import { FieldDiff } from '../plan/FieldDiff.tsx'
-import { kindHeadings, nameInFile } from '../plan/planWords.ts'
-import { PlanComparison } from './ComparedPlans.tsx'
+import { kindHeadings, nameInFile } from '../plan/planLabels.ts'
+import { PlanComparison } from './PlanComparison.tsx'
 import classes from './History.module.css'
 
 // Lazy-loaded to keep the code editor out of the stack page's bundle.

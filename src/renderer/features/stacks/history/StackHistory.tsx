@@ -13,11 +13,11 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { LoadError } from '../../../ui/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
-import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../editor/startingSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
-import { formatRevisionCounts, revisionStatus } from './revisionWords.ts'
+import { formatRevisionCounts, revisionStatus } from './revisionLabels.ts'
 import classes from './History.module.css'
 
 export interface StackHistoryProps {

@@ -5,8 +5,8 @@ import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import typography from '../../../ui/typography.module.css'
-import { diffWords, type DiffSegment } from './changedParts.ts'
-import { changedFields } from './planWords.ts'
+import { diffWords, type DiffSegment } from './wordDiff.ts'
+import { changedFields } from './planLabels.ts'
 import classes from './Plan.module.css'
 
 export interface FieldDiffProps {

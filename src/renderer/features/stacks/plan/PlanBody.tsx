@@ -2,17 +2,17 @@
 import { useState } from 'react'
 import type { PlanVolume, ComposeLocation, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
-import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import type { LabeledStatus } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { FieldDiff } from './FieldDiff.tsx'
-import type { EditableFiles } from './NewNameButton.tsx'
+import type { EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { itemKey, PlanItems } from './PlanItems.tsx'
-import { PlanChangeIcon } from './VerbGlyph.tsx'
-import { diffWords } from './changedParts.ts'
-import { describeItem, getVerbLabel } from './planWords.ts'
+import { PlanChangeIcon } from './PlanChangeIcon.tsx'
+import { diffWords } from './wordDiff.ts'
+import { describeItem, getVerbLabel } from './planLabels.ts'
 
 export interface PlanBodyProps {
   readonly plan: StackPlan

@@ -9,7 +9,7 @@ import type { Status } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
-import { RenameInFileButton, type EditableFiles } from './NewNameButton.tsx'
+import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {

@@ -2,8 +2,8 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { formatItemSummary, kindHeadings, nameInFile, formatPlanCounts, formatUnchangedCount, getVerbLabel } from './planWords.ts'
-import { PlanChangeIcon } from './VerbGlyph.tsx'
+import { formatItemSummary, kindHeadings, nameInFile, formatPlanCounts, formatUnchangedCount, getVerbLabel } from './planLabels.ts'
+import { PlanChangeIcon } from './PlanChangeIcon.tsx'
 import classes from './Plan.module.css'
 
 export interface PlanItemsProps {

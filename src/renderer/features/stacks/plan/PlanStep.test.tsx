@@ -10,7 +10,7 @@ import {
   accessibilityFindings,
   renderCluster,
   type FakeHandlers,
-} from '../../../../testing/renderer/testCluster.tsx'
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { field, item, plan, problem, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'

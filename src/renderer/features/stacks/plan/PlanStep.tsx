@@ -30,7 +30,7 @@ import { sourceKey } from '../sourceKey.ts'
 import classes from './Plan.module.css'
 import { PlanBody } from './PlanBody.tsx'
 import { PlanFindings } from './PlanFindings.tsx'
-import { summarizePlan } from './planWords.ts'
+import { summarizePlan } from './planLabels.ts'
 
 export interface PlanStepProps {
   readonly connectionId: string

@@ -1,5 +1,5 @@
 import { useMemo } from 'react'
-import { useMetrics } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/metrics.ts'
 
 /** Free bytes by node ID. Omits nodes without metrics. */
 export function useFreeDisk(): ReadonlyMap<string, number> {

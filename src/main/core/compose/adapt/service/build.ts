@@ -3,8 +3,8 @@
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/template.ts'
 import type { Lookup } from '../../load/variables.ts'
-import { toProjectPath } from '../namedFiles.ts'
-import { expandPath, definitionsOf, type RuleContext } from '../scene.ts'
+import { toProjectPath } from '../referencedFiles.ts'
+import { expandPath, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, pairOf, plainOf, setKey, textIn, valueOf, plainScalar, type PlainValue } from '../yamlNodes.ts'
 
 /** Records the build context before `build` is removed. */

@@ -2,8 +2,8 @@
 import { isMap, isSeq } from 'yaml'
 import { escapeDollars, parseEnvStatement, type EscapedLookup } from '../../load/envStatement.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
-import { toProjectPath, readReferencedFile } from '../namedFiles.ts'
-import { expandVariables, type RuleContext } from '../scene.ts'
+import { toProjectPath, readReferencedFile } from '../referencedFiles.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   keyOf,

@@ -1,6 +1,6 @@
 // Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
-import { expandPath, type RuleContext } from '../scene.ts'
+import { expandPath, type RuleContext } from '../ruleContext.ts'
 import { textIn, textOf } from '../yamlNodes.ts'
 
 export interface Mount {

@@ -1,7 +1,7 @@
 // Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
 import { isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
-import { expandVariables, type RuleContext, definitionsOf } from '../scene.ts'
+import { expandVariables, type RuleContext, definitionsOf } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,

@@ -1,6 +1,6 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
-import { expandVariables, type RuleContext } from '../scene.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, pairOf, setKey, textIn, textOf, valueOf, plainScalar } from '../yamlNodes.ts'
 
 const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }

@@ -1,6 +1,6 @@
 // Moves Compose resource limits to deploy.resources.
 import { isScalar } from 'yaml'
-import type { RuleContext } from '../scene.ts'
+import type { RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,

@@ -1,7 +1,7 @@
 // Adapts the remaining service settings: environment, file modes, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
-import { readReferencedFile } from '../namedFiles.ts'
-import { expandVariables, type RuleContext } from '../scene.ts'
+import { readReferencedFile } from '../referencedFiles.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,

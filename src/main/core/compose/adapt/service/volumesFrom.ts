@@ -1,6 +1,6 @@
 // Replaces `volumes_from` with copies of the other service's mounts.
 import { isMap, type Node } from 'yaml'
-import { definitionsOf, type RuleContext } from '../scene.ts'
+import { definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '../yamlNodes.ts'
 import { splitMount, targetOf } from './mount.ts'
 

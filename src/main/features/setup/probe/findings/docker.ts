@@ -1,6 +1,6 @@
 // Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { detectIsolatedEngine } from '../machine/engineAnswer.ts'
+import { detectIsolatedEngine } from '../machine/engineStatus.ts'
 import { rootRemedy, blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { liveRestoreFinding } from './liveRestore.ts'

@@ -1,8 +1,8 @@
 // Builders for findings and their remedies.
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { Finding, Remedy } from '../../../../../shared/model/setup.ts'
-import type { EngineStatus } from '../machine/engineAnswer.ts'
-import type { MachineReading } from '../machine/reading.ts'
+import type { EngineStatus } from '../machine/engineStatus.ts'
+import type { MachineReading } from '../machine/machineReading.ts'
 
 export interface Inspection {
   readonly machineId: string

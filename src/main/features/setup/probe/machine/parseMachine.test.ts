@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { machineFacts } from '../../../../../shared/model/setup.ts'
-import { machineScript } from './lookAtMachine.ts'
+import { machineScript } from './inspectMachine.ts'
 import { parseMachine } from './parseMachine.ts'
-import type { MachineReading } from './reading.ts'
+import type { MachineReading } from './machineReading.ts'
 
 const read = (name: string): MachineReading =>
   parseMachine(

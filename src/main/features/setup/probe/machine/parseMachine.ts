@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import { ScriptLines } from '../../../../core/hosts/scriptLines.ts'
-import { parseAddresses } from '../../../../core/hosts/machineAddresses.ts'
-import type { MachineReading } from './reading.ts'
+import { parseAddresses } from '../../../../core/hosts/serverAddresses.ts'
+import type { MachineReading } from './machineReading.ts'
 
 export function parseMachine(output: string): MachineReading {
   const lines = new ScriptLines(output)

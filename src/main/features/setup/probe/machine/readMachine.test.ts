@@ -4,9 +4,9 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
-import { loadInspection } from '../../../../../testing/setup/seenFixture.ts'
-import { findingsOf, readMachine } from './lookAtMachine.ts'
-import type { MachineReading } from './reading.ts'
+import { loadInspection } from '../../../../../testing/setup/inspectionFixture.ts'
+import { findingsOf, readMachine } from './inspectMachine.ts'
+import type { MachineReading } from './machineReading.ts'
 
 const { signal } = new AbortController()
 const sampleOutput = readFileSync(

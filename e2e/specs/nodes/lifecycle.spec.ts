@@ -1,0 +1,83 @@
+// Connecting to a node over SSH, and removing it from the swarm.
+import { keygenLine, trustHosts } from '../../fixtures/connect.ts'
+import { expect, test } from '../../fixtures/machines.ts'
+import { ActionDialog } from '../../pages/actionDialog.ts'
+import { Cluster } from '../../pages/cluster.ts'
+import { HostKeyDialog } from '../../pages/hostKeyDialog.ts'
+import { NodeScreen } from '../../pages/nodeScreen.ts'
+
+const longTimeout = { timeout: 90_000 }
+
+test.use({ hosts: { hosts: 3, managers: 1 } })
+
+test(
+  'trusts the host key of a node, sets a custom connection, and removes the node over SSH',
+  { tag: '@lab' },
+  async ({ swarmdeck, machines, cli }) => {
+    test.setTimeout(240_000)
+    trustHosts(swarmdeck, machines, 'node1', 'node2')
+    const id = await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1') })
+    const screen = await new Cluster(swarmdeck, id).open('nodes')
+    const nodes = screen.table('Nodes')
+    const dialog = new ActionDialog(screen.page)
+    // Reading the metrics opens the node connections, so their status is already known.
+    await expect(nodes.row('node1').getByText('Ready')).toHaveCount(2)
+    await expect(nodes.row('node2').getByText('Ready')).toHaveCount(2)
+    await expect(nodes.row('node3').getByText('New key')).toBeVisible()
+
+    // Without a connection, the node cannot be made to leave. The dialog shows the error and offers to force it.
+    const { ID } = await cli.inspect('node', 'node3')
+    await screen.goTo(`nodes/${ID}`)
+    const node = new NodeScreen(screen, 'node3')
+    await node.choose('Remove…')
+    await expect(dialog.error).toHaveAttribute('data-code', 'ssh.hostKeyUnknown')
+    await expect(dialog.root.getByRole('checkbox', { name: 'Remove it by force' })).not.toBeChecked()
+    await dialog.cancel.click()
+
+    await screen.tab('Machine').click()
+    await expect(node.link.getByRole('alert')).toContainText('node3')
+    await node.link.getByRole('button', { name: 'Verify host key…' }).click()
+    const contact = new FirstContact(screen.page)
+    expect(await contact.fingerprint()).toBe(machines.fingerprint('node3'))
+    await contact.paste(keygenLine(machines, 'node2'))
+    await expect(contact.trust).toBeDisabled()
+    await contact.paste(keygenLine(machines, 'node3'))
+    await contact.accept()
+    await expect(node.state).toContainText('Ready', settled)
+    await expect(node.link).toContainText(`root@${machines.address('node3')}`)
+    const kernel = (await machines.exec('node3', 'uname', '-r')).trim()
+    await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
+
+    // A custom connection is saved only if it reaches the same node.
+    await node.link.getByRole('button', { name: 'Set custom route…' }).click()
+    const way = screen.page.getByRole('dialog', { name: 'Custom route to node3' })
+    await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))
+    await way.getByLabel('Login', { exact: true }).first().fill('ops')
+    await way.getByRole('button', { name: 'Test and save' }).click()
+    await expect(way.getByRole('alert')).toHaveAttribute('data-code', 'nodeLink.otherMachine', settled)
+    await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node3'))
+    await way.getByRole('button', { name: 'Test and save' }).click()
+    await expect(way).toBeHidden(settled)
+    await expect(node.link).toContainText(`ops@${machines.address('node3')}`)
+    await expect(node.state).toContainText('Ready')
+    await node.link.getByRole('button', { name: 'Remove custom route' }).click()
+    await expect(node.link).toContainText(`root@${machines.address('node3')}`)
+
+    await node.choose('Remove…')
+    await expect(dialog.commands).toHaveText([
+      'docker node update --availability drain node3',
+      `ssh root@${machines.address('node3')} docker swarm leave`,
+      'docker node rm node3',
+    ])
+    await expect(dialog.button('Remove node3')).toBeDisabled()
+    await dialog.typedName.fill('node3')
+    await dialog.confirm('Remove node3')
+    await screen.operations.expectDone('Removing node3')
+    expect((await cli.list('node', 'ls')).map((each) => `${each.Hostname}`).sort()).toEqual([
+      'node1',
+      'node2',
+    ])
+    expect(await cli('node3', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('inactive')
+    await expect(screen.page).toHaveURL(/\/nodes$/)
+  },
+)

@@ -1,0 +1,81 @@
+// Screenshots of a server that is not in a swarm, a swarm without quorum and a locked swarm.
+import type { Page } from '@playwright/test'
+import { type Camera, waitForRender } from './camera.ts'
+import { goTo, longWait, type LabContext } from './labContext.ts'
+
+/** Starts on the overview of a server that is not in a swarm. */
+export async function captureNoSwarm({ page, camera }: LabContext): Promise<void> {
+  await page.getByRole('button', { name: 'Create a swarm…' }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'no-swarm')
+  await page.getByRole('button', { name: 'Create a swarm…' }).click()
+  await waitForRender(page)
+  await camera.take(page, 'create-swarm')
+  await cancelDialog(page)
+  await page.getByRole('button', { name: 'Join a swarm…' }).click()
+  await waitForRender(page)
+  await camera.take(page, 'join-swarm')
+}
+
+async function cancelDialog(page: Page): Promise<void> {
+  const dialog = page.getByRole('dialog')
+  await dialog.getByRole('button', { name: 'Cancel' }).click()
+  await dialog.waitFor({ state: 'hidden' })
+}
+
+/** Captures pages that the demo cannot fill: certificates and details read from the node itself. */
+async function captureHostDetails(page: Page, clusterPath: string, camera: Camera): Promise<void> {
+  await goTo(page, `${clusterPath}/cluster`)
+  await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor(longWait)
+  await page.waitForTimeout(6000)
+  await camera.take(page, 'cluster-certificates')
+  await goTo(page, `${clusterPath}/nodes`)
+  const nodes = page.getByRole('grid', { name: 'Nodes', exact: true })
+  await nodes.getByRole('link', { name: 'node2', exact: true }).click()
+  await page.getByRole('tab', { name: 'Machine' }).click()
+  await page
+    .getByText(/^overlay/)
+    .first()
+    .waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'node-machine')
+  await page
+    .getByRole('main')
+    .getByRole('button', { name: /^More actions on/ })
+    .click()
+  await page.getByRole('menuitem', { name: /^Remove/ }).click()
+  await page.getByRole('dialog').getByRole('group', { name: 'Docker command' }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'remove-manager')
+  await cancelDialog(page)
+  await goTo(page, `${clusterPath}/overview`)
+}
+
+/** Starts on the overview of a swarm with three managers. Powers off two, restarts one, then locks the first. */
+export async function captureFailures({ page, machines, camera }: LabContext): Promise<void> {
+  await page.getByRole('heading', { name: /running|No services yet/ }).waitFor(longWait)
+  const clusterPath = /#(\/c\/[^/]+)/.exec(page.url())?.[1] ?? ''
+  await captureHostDetails(page, clusterPath, camera)
+  await machines.lab('kill', 'node2')
+  await machines.lab('kill', 'node3')
+  await page.getByRole('heading', { name: /lost quorum/ }).waitFor(patience)
+  await settled(page)
+  await camera.take(page, 'quorum-lost')
+  await goTo(page, `${place}/cluster/recovery`)
+  await settled(page)
+  await page.getByText('Checking each manager').waitFor({ state: 'hidden', ...patience })
+  await settled(page)
+  await camera.take(page, 'recovery', { narrow: true })
+
+  await machines.lab('start', 'node2')
+  await machines.exec(
+    'node1',
+    'bash',
+    '-c',
+    'for i in $(seq 60); do docker swarm update --autolock=true >/dev/null 2>&1 && break; sleep 1; done; service docker restart',
+  )
+  await goTo(page, `${clusterPath}/overview`)
+  await page.getByRole('heading', { name: /is locked$/ }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'locked')
+}

@@ -1,0 +1,76 @@
+// Screenshots that need real servers: the setup wizard and failure scenarios.
+import { execFile } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import type { DesktopSession } from '../../e2e/electron/session.ts'
+import { saveConnection } from '../../e2e/fixtures/host.ts'
+import { freshLab, noBase, type FreshLab, type FreshLabOptions } from '../../e2e/lab/freshLab.ts'
+import { root } from '../nodeVersion.mjs'
+import { type Camera, withWindow } from './camera.ts'
+import { captureSetup } from './setup.ts'
+import { captureNoSwarm, captureFailures } from './failures.ts'
+
+export const captureLab = (session: DesktopSession, camera: Camera): Promise<void> =>
+  withLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
+    // Uses a separate app instance, because the setup needs this server to have no saved connection.
+    await withWindow(session, async (open, { data }) => {
+      const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
+      await captureNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })
+    })
+    await withWindow(session, async (open) => {
+      const context = { page: await open('/'), machines, camera }
+      await captureSetup(context)
+      await captureFailures(context)
+    })
+  })
+
+/** Skips the setup wizard, which saves a few minutes. */
+export const captureFailuresOnly = (session: DesktopSession, camera: Camera): Promise<void> =>
+  withLab(session, { hosts: 3, managers: 3 }, (machines) =>
+    withWindow(session, async (open, { home, data }) => {
+      trustHostKeys(machines, 3, home)
+      const id = saveConnection(data, { name: 'prod-eu', endpoint: machines.ssh('node1') })
+      await captureFailures({ page: await open(`/c/${id}/overview`), machines, camera })
+    }),
+  )
+
+/** Runs `take` on a new lab. If no lab can start, prints the reason and keeps the existing screenshots. */
+async function withLab(
+  session: DesktopSession,
+  options: FreshLabOptions,
+  take: (machines: FreshLab) => Promise<void>,
+): Promise<void> {
+  const problem = (await findLabProblem()) ?? (options.more === undefined ? null : noBase('bare'))
+  if (problem !== null) {
+    process.stderr.write(`Skipped the screenshots that need real servers: ${problem}\n`)
+    return
+  }
+  const machines = await freshLab(options)
+  try {
+    session.giveToUser(machines.key)
+    await take(machines)
+  } finally {
+    await machines.down()
+  }
+}
+
+/** Writes known_hosts, because without the setup wizard the host keys were never confirmed. */
+function trustHostKeys(machines: FreshLab, hosts: number, home: string): void {
+  const lines = Array.from({ length: hosts }, (_, index) => {
+    const node = `node${index + 1}`
+    const [type = '', key = ''] = readFileSync(join(machines.folder, node, 'host_key.pub'), 'utf8').split(' ')
+    return `${machines.address(node)} ${type} ${key.trim()}\n`
+  })
+  writeFileSync(join(home, '.ssh', 'known_hosts'), lines.join(''), { mode: 0o600 })
+}
+
+/** Returns the reason that a lab cannot start, or null if it can. */
+async function findLabProblem(): Promise<string | null> {
+  try {
+    await promisify(execFile)(join(root, 'e2e', 'lab', 'lab.sh'), ['check'])
+    return null
+  } catch (error) {
+    return error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : String(error)
+  }
+}

@@ -1,0 +1,57 @@
+// Screenshots of the setup wizard. It starts with four servers (one without Docker, one with a blocked port)
+// and ends with three managers.
+import { SetupPages } from '../../e2e/pages/setupPages.ts'
+import { waitForRender } from './camera.ts'
+import { goTo, longWait, type LabContext } from './labContext.ts'
+
+const nodes = ['node1', 'node2', 'node3', 'node4']
+
+export async function captureSetup({ page, machines, camera }: LabContext): Promise<void> {
+  const setup = new SetupPages(page)
+  await machines.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'udp', '--dport', '4789', '-j', 'DROP')
+  await goTo(page, '/')
+  await setup.open()
+  await page.getByRole('textbox', { name: 'Addresses' }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'setup-machines', { narrow: true })
+
+  await setup.check(...nodes.map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`))
+  await page.getByText('First connection to 4 servers').waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'setup-keys', { narrow: true })
+  await setup.compareKeys(4)
+  await setup.server('node1').waitFor(longWait)
+  await camera.take(page, 'setup-checking')
+  await page.getByRole('checkbox', { name: /^Open 4789\/udp/ }).waitFor(longWait)
+  await page.getByLabel('Name', { exact: true }).fill('prod-eu')
+  // Remove the focus ring from the input.
+  await setup.headline.click()
+  await waitForRender(page)
+  await camera.take(page, 'setup-check', { narrow: true })
+  await setup.setTestImage('registry.lab:5000/web:1.0')
+
+  const path = new URL(page.url()).hash.slice(1)
+  await goTo(page, '/')
+  await page.getByRole('table', { name: 'Setups' }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'welcome-draft')
+  await goTo(page, path.replace('check', 'machines'))
+  await page.getByRole('button', { name: 'Remove node4' }).click(longWait)
+  await page.getByRole('button', { name: 'Check 3 servers' }).click()
+
+  // To stop the setup midway, block one server from reaching the manager and then power it off.
+  await machines.exec('node3', 'iptables', '-A', 'OUTPUT', '-p', 'tcp', '--dport', '2377', '-j', 'DROP')
+  await setup.run()
+  await setup.step('node3', /^Join/).getByRole('img', { name: 'Running' }).waitFor(longWait)
+  await camera.take(page, 'setup-run', { narrow: true })
+  await machines.lab('kill', 'node3')
+  await page.getByRole('button', { name: 'Run again' }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'setup-stopped', { narrow: true })
+
+  await machines.lab('start', 'node3')
+  await page.getByRole('button', { name: 'Run again' }).click()
+  await page.getByRole('heading', { name: /What do you want to run/ }).waitFor(longWait)
+  await waitForRender(page)
+  await camera.take(page, 'setup-done', { narrow: true })
+}

@@ -1,0 +1,35 @@
+import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { ensureNode } from './ensureNode.ts'
+
+let folder = ''
+beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'swarmdeck-node-'))))
+afterEach(() => rmSync(folder, { recursive: true }))
+
+/** Uses a fake `npm` script made of these lines. `$3` is the install folder. */
+function runWithFakeNpm(...npm: readonly string[]) {
+  writeFileSync(join(folder, 'npm'), ['#!/bin/sh', ...npm].join('\n'))
+  chmodSync(join(folder, 'npm'), 0o755)
+  return ensureNode('Too old', {
+    ...process.env,
+    PATH: `${folder}:${process.env.PATH}`,
+    XDG_CACHE_HOME: folder,
+  })
+}
+
+it.runIf(process.platform === 'linux')(
+  'downloads Node once, and leaves nothing behind after a failure',
+  async () => {
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+    expect(await runWithFakeNpm('exit 1')).toBeNull()
+    expect(stderr).toHaveBeenLastCalledWith(expect.stringContaining('Check your connection'))
+    expect(readdirSync(join(folder, 'swarmdeck'))).toEqual([])
+
+    const bin = `node_modules/node-linux-${process.arch}/bin`
+    const node = await runWithFakeNpm(`mkdir -p $3/${bin} && touch $3/${bin}/node`)
+    expect(existsSync(node ?? '')).toBe(true)
+    expect(await runWithFakeNpm('exit 1')).toBe(node)
+  },
+)

@@ -1,0 +1,98 @@
+// The result of an action that Docker accepted: its target, how to follow it and how to undo it.
+import type { Action } from '../../../shared/actions/index.ts'
+import type { Operation, OperationState, OperationStep } from '../../../shared/model/operation.ts'
+import type { TargetKind } from '../../../shared/actions/describeAction.ts'
+import type { ClusterState } from '../state/clusterState.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import type { RawSpec } from '../state/read/rawService.ts'
+
+/** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
+export interface StepTools {
+  /** Waits for a lost connection to recover, until `signal` aborts. */
+  engine(signal: AbortSignal): Promise<Engine>
+  state(): ClusterState
+}
+
+/** Runs an action on a saved connection, as `Operations.run` does. */
+export type RunAction = (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
+
+/** Status of a multi-step action. Every status except the last has the state `running`. */
+export interface StepStatus {
+  readonly state: OperationState
+  readonly progress: { readonly done: number; readonly total: number } | null
+  readonly detail: string
+  readonly log: readonly string[]
+  readonly steps: readonly OperationStep[]
+  readonly exitCode?: number
+}
+
+/** How to tell when an accepted action is done. */
+export type FollowPlan =
+  /** The new tasks are running and stable, or a job has finished. `rollback`: the user requested a rollback. */
+  | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
+  /** The service was started as a job, whatever its mode, and its run has finished. */
+  | { readonly kind: 'jobEnds'; readonly serviceId: string }
+  /** The last task of a removed service is gone. */
+  | { readonly kind: 'tasksGone'; readonly serviceId: string }
+  /** No tasks are left on the node. */
+  | { readonly kind: 'nodeDrains'; readonly nodeId: string }
+  /**
+   * The role change has taken effect: the node is a reachable manager, or has left the quorum as a worker.
+   * `connected`: Swarmdeck is connected through this node, so it cannot read the swarm after a demotion.
+   */
+  | {
+      readonly kind: 'roleSettles'
+      readonly nodeId: string
+      readonly role: 'manager' | 'worker'
+      readonly connected: boolean
+    }
+  /**
+   * Every node has a certificate from the new root CA. `round` is CAConfig.ForceRotate, and `issuerBefore` is
+   * the issuer before the rotation.
+   */
+  | { readonly kind: 'caRotates'; readonly round: number; readonly issuerBefore: string }
+  /**
+   * Swarmdeck runs the steps itself, and the generator yields a status after each change. If the user stops the
+   * operation, the signal aborts: the generator cancels the current request and skips the remaining steps.
+   */
+  | {
+      readonly kind: 'steps'
+      readonly run: (tools: StepTools, signal: AbortSignal) => AsyncIterable<StepStatus>
+    }
+  /** The action is complete once accepted. `detail` gives the result in one clause. */
+  | { readonly kind: 'nothing'; readonly detail: string }
+
+export interface AcceptedAction {
+  readonly target: {
+    readonly kind: TargetKind
+    /** Null if unknown. For example, a worker does not know its swarm's id. */
+    readonly id: string | null
+    readonly name: string
+  }
+  readonly follow: FollowPlan
+  /** Warnings that the Docker CLI would print, such as a digest that could not be resolved. */
+  readonly warnings: readonly string[]
+  readonly undo: Action | null
+  /** The action with resolved details (names, labels to remove), so that its command line is exact. */
+  readonly action: Action
+  /** Set if the command lines cannot be derived from the action alone. */
+  readonly commands?: readonly string[]
+  /** Called before the operation does any work. */
+  readonly onStart?: (operationId: string) => void
+  /** Runs after the change has converged and before the operation ends. If it throws, the operation fails with that error. */
+  readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
+  readonly onEnd?: (state: OperationState, detail: string) => void
+  /**
+   * Temporary changes that are in place right now, one sentence each, ending with the command that reverts it. Shutdown reports
+   * them if the cleanup fails. Replica counts recorded in `replicaJournal` are reported without this.
+   */
+  readonly leftovers?: () => readonly string[]
+  /**
+   * Reverts a temporary change that a stop by the user leaves for Undo. Runs at shutdown, after the steps have ended.
+   * @returns a sentence for the audit log, or null if there was nothing to revert
+   */
+  readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>
+}
+
+export type { RawSpec }

@@ -1,0 +1,56 @@
+// Describes why a service's tasks are not running, in one clause followed by Docker's own message.
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { describeTaskFailure } from '../state/health/taskFailure.ts'
+import { findUnresolvedFailures } from '../state/health/serviceReason.ts'
+import { describeSchedulingError } from '../state/health/schedulingError.ts'
+import { formatList } from './consequence.ts'
+import type { Nodes } from './follower.ts'
+
+export interface ProblemContext {
+  readonly service: Pick<Service, 'constraints' | 'ports'>
+  readonly tasks: readonly Task[]
+  readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
+}
+
+/** As in `no node meets its constraints (node.role==x): no suitable node (…)`; null if there is no problem. */
+export function describeTaskProblem({ service, tasks, nodes }: ProblemContext): string | null {
+  const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
+  if (stuck !== undefined && stuck.error !== null) {
+    return withDockerMessage(describeSchedulingError(stuck.error, service), stuck.error)
+  }
+  const [failure] = findUnresolvedFailures(tasks)
+  if (failure === undefined) return null
+  return explainTaskFailure(failure, service, nodes)
+}
+
+/** Why a single task failed, in the same format. */
+export function explainTaskFailure(task: Task, service: ProblemContext['service'], nodes: ProblemContext['nodes']): string {
+  const node = task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null)
+  return withDockerMessage(describeTaskFailure(task, { node, ports: service.ports }), task.error ?? '')
+}
+
+type Placed = Pick<Task, 'nodeId'>
+
+const hostnames = (tasks: readonly Placed[], nodes: ProblemContext['nodes']): string[] => [
+  ...new Set(tasks.flatMap(({ nodeId }) => nodes.get(nodeId ?? '')?.hostname ?? [])),
+]
+
+/** As in ` on node1 and node2`; empty if no node is known. */
+export function onNodes(tasks: readonly Placed[], nodes: ProblemContext['nodes']): string {
+  const names = hostnames(tasks, nodes)
+  return names.length === 0 ? '' : ` on ${formatList(names)}`
+}
+
+/** As in `node3 is down`; null if none of the tasks is on a node that is down. */
+export function describeDownNodes(tasks: readonly Placed[], nodes: Nodes): string | null {
+  const lost = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')
+  const names = hostnames(lost, nodes)
+  return names.length === 0 ? null : `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} down`
+}
+
+function withDockerMessage(plain: string, engine: string): string {
+  const clause = plain.charAt(0).toLowerCase() + plain.slice(1)
+  return engine === '' ? clause : `${clause} (engine: ${engine})`
+}

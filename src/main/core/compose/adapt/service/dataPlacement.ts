@@ -1,0 +1,137 @@
+// A task that moves to another node finds its local volumes empty. These rules pin such services to one node
+// unless the volume is on a network share.
+import { isMap } from 'yaml'
+import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
+import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
+import { splitMount } from './mount.ts'
+import { addConstraint } from './placement.ts'
+
+const id = 'deploy.placement.data'
+
+interface VolumeUser {
+  readonly context: RuleContext
+  /** Node-local volumes only. */
+  readonly volumes: readonly string[]
+}
+
+/** Services that share volumes, directly or transitively. */
+interface Group {
+  readonly users: readonly VolumeUser[]
+  /** Once one service is pinned, the others default to the same node. */
+  hostname: string | null
+}
+
+/** Pins services with local volumes to a node. Services that share a volume get the same node. */
+export function pinToData(contexts: readonly RuleContext[]): void {
+  const uses = contexts
+    .filter((context) => definitionsOf(context).at(-1) === context)
+    .map((context) => ({ scene: context, volumes: localVolumes(context) }))
+    .filter(({ volumes }) => volumes.length > 0)
+  for (const [index, group] of groupsOf(uses).entries())
+    for (const user of group.users) if (!definitionsOf(user.context).some(hasPlacement)) pin(user, group, index)
+}
+
+function groupsOf(uses: readonly VolumeUser[]): readonly Group[] {
+  const groups: VolumeUser[][] = []
+  for (const user of uses) {
+    const overlapping = groups.filter((group) =>
+      group.some(({ volumes }) => volumes.some((volume) => user.volumes.includes(volume))),
+    )
+    const [first, ...others] = overlapping
+    if (first === undefined) groups.push([user])
+    else first.push(...others.flatMap((other) => other.splice(0)), user)
+  }
+  return groups
+    .filter((group) => group.length > 0)
+    .map((users) => {
+      const hosts = users.flatMap(({ context }) =>
+        definitionsOf(context)
+          .flatMap(constraintsOf)
+          .flatMap((each) => /^node\.hostname\s*==\s*(\S+)$/.exec(each)?.[1] ?? []),
+      )
+      const chosen = users.flatMap(({ context: { stack, path } }) => stack.choices[`${path}.${id}`]?.way ?? [])
+      return { users, place: hosts[0] ?? chosen[0] ?? null }
+    })
+}
+
+function pin({ context, volumes }: VolumeUser, group: Group, index: number): void {
+  const { node, stack } = context
+  const sharing = group.users.filter(
+    (other) => other.context !== context && other.volumes.some((volume) => volumes.includes(volume)),
+  )
+  const others = sharing.map((other) => other.context.service ?? '')
+  const shared = volumes.filter((volume) => sharing.some((other) => other.volumes.includes(volume)))
+  const listed = shared.length > 0 ? shared : volumes
+  const volumesLabel = listed.length === 1 ? `the volume ${listed[0] ?? ''}` : `the volumes ${listed.join(', ')}`
+  const nodes = nodesFor(group, stack)
+  // Assign groups round-robin. Prefer workers, because a full disk on a manager can stop the cluster.
+  const workers = nodes.filter((name) => !stack.managers.includes(name))
+  const preferred = workers.length > 0 ? workers : nodes
+  const { on, way, text } = context.propose({
+    key: 'deploy',
+    idSuffix: id,
+    effect: 'asked',
+    title: (choice) => {
+      const hostname = choice.way ?? choice.text?.trim()
+      return hostname
+        ? `The service is pinned to ${hostname}, which stores its data`
+        : 'The service needs a fixed node for its data'
+    },
+    reason:
+      others.length === 0
+        ? `Each node stores ${volumesLabel} separately. A task that moves to another node would start without its data.`
+        : `The service shares ${volumesLabel} with ${others.join(', ')}. On different nodes they would not see the same files.`,
+    hint: 'Put the volume on a share instead if the service must be able to move.',
+    ...(nodes.length === 0
+      ? { text: group.hostname ?? '', on: group.hostname !== null || hasEnteredNode(context) }
+      : {
+          ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
+          way: group.hostname ?? preferred[index % preferred.length] ?? '',
+          // Multiple replicas may be meant to have separate volumes, for example as caches.
+          on: others.length > 0 || hasSingleReplica(context),
+        }),
+    at: valueOf(node, 'volumes'),
+  })
+  const hostname = way ?? text?.trim()
+  if (!on || !hostname) return
+  group.hostname ??= hostname
+  addConstraint(node, `node.hostname == ${hostname}`)
+}
+
+/** Nodes that every service of the group may run on. */
+function nodesFor({ users }: Group, { nodes, managers }: RuleContext['stack']): readonly string[] {
+  const constraints = users.flatMap(({ context }) => definitionsOf(context).flatMap(constraintsOf))
+  const needsManager = constraints.some((each) => /^node\.role\s*(==\s*manager|!=\s*worker)$/.test(each))
+  return needsManager ? nodes.filter((name) => managers.includes(name)) : nodes
+}
+
+function hasSingleReplica(context: RuleContext): boolean {
+  const replicas = definitionsOf(context).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'replicas') ?? [])
+  return Number(expandVariables(context, replicas.at(-1) ?? '1')) <= 1
+}
+
+/** If no nodes are known, the user has to enter a node name. */
+const hasEnteredNode = ({ stack, path }: RuleContext): boolean =>
+  (stack.choices[`${path}.${id}`]?.text ?? '').trim() !== ''
+
+/** A node constraint or global mode means that the author has already decided on placement. */
+function hasPlacement({ node }: RuleContext): boolean {
+  const deploy = mapIn(node, 'deploy')
+  return (
+    textIn(deploy, 'mode')?.startsWith('global') === true ||
+    constraintsOf({ node }).some((each) => /node\.(hostname|id|labels)/.test(each))
+  )
+}
+
+const constraintsOf = ({ node }: Pick<RuleContext, 'node'>): readonly string[] =>
+  textsOf(valueOf(mapIn(mapIn(node, 'deploy'), 'placement'), 'constraints'))
+
+function localVolumes(context: RuleContext): readonly string[] {
+  const names = definitionsOf(context).flatMap(({ node }) =>
+    (seqIn(node, 'volumes')?.items ?? []).map((item) =>
+      isMap(item) ? (textIn(item, 'source') ?? textIn(item, 'src')) : splitMount(textOf(item) ?? '')[0],
+    ),
+  )
+  const { localVolumes: local } = context.stack
+  return [...new Set(names)].flatMap((name) => (typeof name === 'string' && local.has(name) ? [name] : []))
+}

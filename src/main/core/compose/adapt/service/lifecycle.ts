@@ -1,0 +1,182 @@
+// Adapts start order, restart policy and replica count.
+import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
+import {
+  dropKey,
+  hasKey,
+  mapIn,
+  plainOf,
+  setKey,
+  textIn,
+  valueOf,
+  ensureMap,
+  plainScalar,
+  type PlainValue,
+} from '../yamlNodes.ts'
+
+export function adaptLifecycle(context: RuleContext): void {
+  adaptDependsOn(context)
+  adaptRestart(context)
+  adaptRestartCondition(context)
+  adaptScale(context)
+}
+
+/** Records `service_completed_successfully` dependencies before `depends_on` is removed. */
+export function recordOneOffServices({ node, stack }: RuleContext): void {
+  for (const { name, condition } of parseDependencies(plainOf(valueOf(node, 'depends_on'))))
+    if (condition === 'service_completed_successfully') stack.runOnce.add(name)
+}
+
+function parseDependencies(value: PlainValue): readonly { readonly name: string; readonly condition: string }[] {
+  if (Array.isArray(value)) {
+    return value.flatMap((name) => (typeof name === 'string' ? [{ name, condition: 'service_started' }] : []))
+  }
+  if (value === null || typeof value !== 'object') return []
+  return Object.entries(value).map(([name, setting]) => {
+    const condition = setting !== null && typeof setting === 'object' && 'condition' in setting ? setting['condition'] : null
+    return { name, condition: typeof condition === 'string' ? condition : 'service_started' }
+  })
+}
+
+function adaptDependsOn(context: RuleContext): void {
+  const { node } = context
+  if (!hasKey(node, 'depends_on')) return
+  const value = plainOf(valueOf(node, 'depends_on'))
+  const all = parseDependencies(value)
+  const names = all.map(({ name }) => name)
+  const healthy = all.filter(({ condition }) => condition === 'service_healthy').map(({ name }) => name)
+  const completed = all
+    .filter(({ condition }) => condition === 'service_completed_successfully')
+    .map(({ name }) => name)
+  const hints = [
+    ...(healthy.length > 0
+      ? [
+          `Swarm sends no traffic to ${joinNames(healthy)} while unhealthy. Make this service retry until it can connect.`,
+        ]
+      : []),
+    ...(completed.length > 0
+      ? [`Make this service wait for ${joinNames(completed)} to finish, or deploy in two steps.`]
+      : []),
+  ]
+  const { on } = context.propose({
+    key: 'depends_on',
+    effect: 'dropped',
+    title: `depends_on is dropped: the service starts at the same time as ${joinNames(names)}`,
+    reason:
+      'Swarm starts all services at once and restarts tasks that fail. It also ignores start order when it reschedules tasks.',
+    hint: hints.join(' ') || 'A task that exits because a dependency is not ready is restarted.',
+    switchable: Array.isArray(value),
+  })
+  if (on) dropKey(node, 'depends_on')
+}
+
+function adaptRestart(context: RuleContext): void {
+  const { node } = context
+  if (!hasKey(node, 'restart')) return
+  const isAlreadySet = hasKey(mapIn(node, 'deploy'), 'restart_policy')
+  const value = expandVariables(context, textIn(node, 'restart') ?? '')
+  const policy = policyOf(value)
+  const { on } = context.propose({
+    key: 'restart',
+    effect: 'changed',
+    title: isAlreadySet
+      ? 'restart is removed: deploy.restart_policy is already set'
+      : `restart ${value} becomes the restart policy ${policy.condition}${policy.attempts === null ? '' : `, at most ${policy.attempts} times`}`,
+    reason:
+      value === 'unless-stopped'
+        ? 'Swarm uses deploy.restart_policy instead. A service scaled to 0 stays stopped.'
+        : 'Swarm uses deploy.restart_policy instead.',
+  })
+  if (!on) return
+  dropKey(node, 'restart')
+  if (isAlreadySet) return
+  const to = ensureMap(node, 'deploy', 'restart_policy')
+  setKey(to, 'condition', plainScalar(policy.condition))
+  if (policy.attempts !== null) setKey(to, 'max_attempts', plainScalar(policy.attempts))
+}
+
+/** `unless-stopped` and `always` are valid for `restart`, but Swarm rejects them as a condition. */
+function adaptRestartCondition(context: RuleContext): void {
+  const policy = mapIn(context.node, 'deploy', 'restart_policy')
+  const value = expandVariables(context, textIn(policy, 'condition') ?? '')
+  const { condition } = policyOf(value)
+  if (policy === null || value === '' || ['any', 'on-failure', 'none'].includes(value)) return
+  const { on } = context.propose({
+    key: 'deploy',
+    idSuffix: 'deploy.restart_policy.condition',
+    effect: 'changed',
+    title: `The restart condition ${value} becomes ${condition}`,
+    reason: 'Swarm supports the conditions any, on-failure and none.',
+    at: valueOf(policy, 'condition'),
+  })
+  if (on) setKey(policy, 'condition', plainScalar(condition))
+}
+
+/**
+ * Without a restart policy, Compose leaves an exited container stopped, but Swarm restarts it. The proposal is
+ * made only for the first file that defines the service.
+ */
+export function proposeRestartPolicy(context: RuleContext): void {
+  const { node, service, stack, file } = context
+  if (definitionsOf(context)[0] !== context || definitionsOf(context).some(hasPolicy)) return
+  const isOneOff = stack.runOnce.has(service ?? '')
+  const { way } = context.propose({
+    key: 'deploy',
+    idSuffix: 'deploy.restart_policy',
+    effect: isOneOff ? 'changed' : 'asked',
+    title: (choice) =>
+      choice.way === 'once'
+        ? 'The service runs once: the restart policy becomes on-failure'
+        : 'The service is restarted whenever it exits',
+    reason: isOneOff
+      ? 'Other services wait for it to complete. By default, Swarm would restart it indefinitely.'
+      : 'It has no restart setting, so Compose would leave it stopped.',
+    switchable: false,
+    ways: [
+      { id: 'keep', label: 'Keep it running' },
+      { id: 'once', label: 'Run it once (for setup tasks)' },
+    ],
+    way: isOneOff ? 'once' : 'keep',
+    noOpOption: 'keep',
+    // Use the last key's position, so that this is listed after the service's more important changes.
+    at: node.items.findLast(({ key }) => file.place(key) !== null)?.key,
+  })
+  if (way === 'once') setKey(ensureMap(node, 'deploy', 'restart_policy'), 'condition', plainScalar('on-failure'))
+}
+
+function hasPolicy({ node }: RuleContext): boolean {
+  const deploy = mapIn(node, 'deploy')
+  const isJob = textIn(deploy, 'mode')?.endsWith('-job') === true
+  return isJob || hasKey(node, 'restart') || hasKey(deploy, 'restart_policy')
+}
+
+/** The number in `on-failure:5` is the maximum number of attempts. */
+function policyOf(value: string): { readonly condition: string; readonly attempts: string | null } {
+  const [setting = '', attempts = null] = value.split(':', 2)
+  if (setting === 'no' || setting === 'false') return { condition: 'none', attempts: null }
+  if (setting === 'on-failure') return { condition: 'on-failure', attempts }
+  return { condition: 'any', attempts: null }
+}
+
+function adaptScale(context: RuleContext): void {
+  const { node } = context
+  if (!hasKey(node, 'scale')) return
+  const count = textIn(node, 'scale') ?? '1'
+  const isAlreadySet = hasKey(mapIn(node, 'deploy'), 'replicas')
+  context.propose({
+    key: 'scale',
+    effect: 'changed',
+    title: isAlreadySet
+      ? 'scale is removed: deploy.replicas is already set'
+      : `scale ${count} becomes deploy.replicas`,
+    reason: 'Swarm uses deploy.replicas instead.',
+    switchable: false,
+  })
+  dropKey(node, 'scale')
+  if (!isAlreadySet) setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar(count))
+}
+
+/** `db`, `db and cache`, `db, cache and queue` */
+export function joinNames(names: readonly string[]): string {
+  if (names.length < 2) return names.join('')
+  return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
+}

@@ -1,0 +1,299 @@
+// Adapts a service's networking: network mode, links, aliases and ports.
+import { isMap, isSeq, Scalar, YAMLMap } from 'yaml'
+import { serviceNetworkKeySupport } from '../keySupport.ts'
+import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
+import {
+  dropKey,
+  hasKey,
+  keyOf,
+  list,
+  mapIn,
+  mapping,
+  pairOf,
+  plainOf,
+  quoted,
+  seqIn,
+  setKey,
+  textIn,
+  textOf,
+  valueOf,
+  ensureMap,
+  plainScalar,
+  type PlainValue,
+} from '../yamlNodes.ts'
+import { dropUnsupportedKeys } from './unsupportedKeys.ts'
+import { adaptPort } from './ports.ts'
+
+/** Records `network_mode: service:…` before the key is removed. */
+export function recordSharedNetwork({ node, service, stack }: RuleContext): void {
+  const [, owner] = /^service:(.+)$/.exec(textIn(node, 'network_mode') ?? '') ?? []
+  if (owner === undefined || service === null) return
+  stack.networkSharers.set(owner, new Set([...(stack.networkSharers.get(owner) ?? []), service]))
+}
+
+export function adaptNetworking(context: RuleContext): void {
+  adaptNetworkMode(context)
+  adaptLinks(context)
+  adaptContainerName(context)
+  const uses = mapIn(context.node, 'networks')
+  for (const pair of uses?.items ?? []) {
+    if (!isMap(pair.value)) continue
+    for (const key of ['ipv4_address', 'ipv6_address']) {
+      const address = expandVariables(context, textIn(pair.value, key) ?? '')
+      if (address !== '') warnIfAddressUsed(context, address, pairOf(pair.value, key)?.key)
+    }
+    dropUnsupportedKeys(context, serviceNetworkKeySupport, pair.value, `networks.${keyOf(pair.key)}`)
+  }
+  const ports = seqIn(context.node, 'ports')
+  if (ports !== null) {
+    const kept = ports.items.flatMap((item, index) => adaptPort(context, item, index))
+    if (kept.length === 0 && ports.items.length > 0) dropKey(context.node, 'ports')
+    else ports.items = kept
+  }
+}
+
+/** Other services may still refer to the static address that is being removed. */
+function warnIfAddressUsed({ stack, service, file, path }: RuleContext, address: string, at: unknown): void {
+  const texts = stack.compose.map((each) => stack.files.get(each)?.text ?? '')
+  if (texts.join('\n').split(address).length <= 2) return
+  const usages = [...stack.services].flatMap(([name, definitions]) =>
+    name === service
+      ? []
+      : definitions.flatMap(({ node }) => findUsages(plainOf(node), address).map((usage) => `${name}.${usage}`)),
+  )
+  if (usages.length === 0) return
+  stack.problems.push({
+    severity: 'warning',
+    code: 'adapt.addressUsed',
+    message: `${service ?? ''} no longer has the address ${address}, which ${usages.join(', ')} still ${usages.length === 1 ? 'uses' : 'use'}.`,
+    hint: `Replace the address with ${service ?? 'the service name'}.`,
+    path: `${path}.networks`,
+    place: file.place(at),
+  })
+}
+
+/** Returns the key paths whose values contain `text`, such as `environment.UPSTREAM`. */
+function findUsages(value: PlainValue, text: string): readonly string[] {
+  if (value === null) return []
+  if (typeof value === 'string') return value.split(/[^\w.:]+|:(?=\d+$)/).includes(text) ? [''] : []
+  const entries: readonly (readonly [string, PlainValue])[] = Array.isArray(value)
+    ? value.map((each: PlainValue) => [typeof each === 'string' ? (/^(\w+)=/.exec(each)?.[1] ?? '') : '', each])
+    : Object.entries(value)
+  return [
+    ...new Set(
+      entries.flatMap(([key, each]) =>
+        findUsages(each, text).map((below) => [key, below].filter((part) => part !== '').join('.')),
+      ),
+    ),
+  ]
+}
+
+function adaptNetworkMode(context: RuleContext): void {
+  const { node } = context
+  const pair = pairOf(node, 'network_mode') ?? pairOf(node, 'net')
+  if (pair === undefined) return
+  const key = keyOf(pair.key)
+  const mode = textOf(pair.value) ?? ''
+  if (mode === 'host' || mode === 'none') {
+    const { on, way } = context.propose({
+      key,
+      effect: 'asked',
+      title: (choice) =>
+        choice.way === 'overlay'
+          ? `network_mode ${mode} is removed: the service joins the stack’s network`
+          : `network_mode ${mode} becomes the node’s ${mode} network`,
+      reason:
+        'Stacks use networks instead of network_mode. A node’s built-in networks are declared as external.',
+      hint:
+        mode === 'host'
+          ? 'On the host network, other services cannot find this service by name, and its ports are open on the node without being published.'
+          : '',
+      ways: [
+        { id: 'host', label: `The node’s ${mode} network` },
+        { id: 'overlay', label: 'The stack’s network' },
+      ],
+      way: 'host',
+    })
+    if (!on) return
+    dropKey(node, key)
+    if (way === 'overlay') return
+    const name = `node_${mode}`
+    setKey(node, 'networks', list([plainScalar(name)]))
+    const existing = ensureMap(context.stack.main, 'networks')
+    if (!hasKey(existing, name)) setKey(existing, name, mapping({ external: plainScalar('true'), name: plainScalar(mode) }))
+    if (mode === 'host' && hasKey(node, 'ports')) {
+      const ports = context.propose({
+        key: 'ports',
+        effect: 'dropped',
+        title: 'ports is removed: all ports are already open on the host network',
+        reason: 'A service on the host network does not publish ports.',
+        switchable: false,
+      })
+      if (ports.on) dropKey(node, 'ports')
+    }
+    return
+  }
+  const other = /^(service|container):(.+)$/.exec(mode)
+  if (other?.[1] === 'service' && isVpn(context, other[2] ?? '')) return adaptVpnClient(context, key, other[2] ?? '')
+  const { on } = context.propose({
+    key,
+    effect: other === null ? 'dropped' : 'refused',
+    title:
+      other === null
+        ? `network_mode ${mode} is dropped`
+        : `network_mode ${mode} is not supported in Swarm and is removed`,
+    reason:
+      other === null
+        ? 'Services join the stack’s overlay network by default.'
+        : 'Swarm tasks cannot share another container’s network namespace.',
+    hint:
+      other === null
+        ? ''
+        : `Connect to ${other[2] ?? ''} instead of localhost, and publish ports on this service directly.`,
+  })
+  if (on) dropKey(node, key)
+}
+
+/** Guesses whether a service is a VPN gateway for the services that share its network. */
+const isVpn = ({ stack }: RuleContext, name: string): boolean =>
+  (stack.services.get(name) ?? []).some(({ node }) => {
+    const settings = JSON.stringify(['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))))
+    return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(settings)
+  })
+
+/** The service stays stopped until the user opts in, so that traffic never bypasses the VPN unnoticed. */
+function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
+  const { node, stack } = context
+  const { on, way } = context.propose({
+    key,
+    effect: 'refused',
+    title: (choice) =>
+      choice.way === 'open'
+        ? `Traffic no longer goes through ${vpn} and uses the node’s own address`
+        : `The service stays stopped because its traffic can no longer go through ${vpn}`,
+    reason: 'Swarm tasks cannot share another container’s network namespace.',
+    hint: `To keep the tunnel, run both services with Compose on one host, or use a proxy provided by ${vpn}.`,
+    switchable: false,
+    ways: [
+      { id: 'stopped', label: 'Keep it stopped (0 replicas)' },
+      { id: 'open', label: `Run it without ${vpn}` },
+    ],
+    way: 'stopped',
+  })
+  if (!on) return
+  dropKey(node, key)
+  if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
+  const owner = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
+  // If several services share the VPN, it is unclear which port belongs to which service.
+  if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
+  const ports = seqIn(owner.node, 'ports')
+  if (ports === null) return
+  const moved = context.propose({
+    key: 'ports',
+    idSuffix: 'ports.moved',
+    effect: 'changed',
+    title: `The ports of ${vpn} move to this service: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
+    reason: `${vpn} published them on behalf of this service.`,
+  })
+  if (!moved.on) return
+  dropKey(owner.node, 'ports')
+  owner.markChanged()
+  setKey(node, 'ports', ports)
+}
+
+function adaptLinks(context: RuleContext): void {
+  const { node } = context
+  for (const key of ['links', 'external_links'] as const) {
+    const entries = seqIn(node, key)
+    if (entries === null) continue
+    const pairs = entries.items.map((item) => (textOf(item) ?? '').split(':', 2))
+    const renamed =
+      key === 'links' ? pairs.filter(([name, alias]) => alias !== undefined && alias !== name) : []
+    const names = renamed.map(([name = '', alias = '']) => `${name} as ${alias}`)
+    const { on } = context.propose({
+      key,
+      effect: renamed.length > 0 ? 'changed' : 'dropped',
+      title: renamed.length > 0 ? `links becomes network aliases: ${names.join(', ')}` : `${key} is dropped`,
+      reason:
+        key === 'links'
+          ? 'Services on the same network can reach each other by name.'
+          : 'Containers outside the stack are reachable only on a shared network.',
+      hint:
+        key === 'links'
+          ? ''
+          : 'Connect both to an external, attachable network and use the container’s name.',
+    })
+    if (!on) continue
+    dropKey(node, key)
+    for (const [name = '', alias = ''] of renamed) {
+      const other = context.stack.services.get(name)?.[0]
+      if (other !== undefined) addAlias(other, alias)
+    }
+  }
+}
+
+/** Keeps the name as a network alias, because variables or config files may refer to it. */
+function adaptContainerName(context: RuleContext): void {
+  const { node, service } = context
+  if (!hasKey(node, 'container_name')) return
+  const name = textIn(node, 'container_name') ?? ''
+  const isName = name !== service && /^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(name)
+  const isReachable = isName && !definitionsOf(context).some(isOnNodeNetwork)
+  const { on } = context.propose({
+    key: 'container_name',
+    effect: 'changed',
+    title: isReachable ? `container_name becomes the network alias ${name}` : 'container_name is dropped',
+    reason: 'Swarm names containers automatically, because a service can have several replicas.',
+    hint: isReachable ? `The service is reachable as both ${service ?? ''} and ${name}.` : '',
+  })
+  if (!on) return
+  dropKey(node, 'container_name')
+  if (isReachable) addAlias(context, name)
+}
+
+/** Also checks `network_mode`, because later files have not been adapted yet. */
+const isOnNodeNetwork = ({ node }: RuleContext): boolean =>
+  networksOf(node).some((name) => ['node_host', 'node_none'].includes(name)) ||
+  ['host', 'none'].includes(textIn(node, 'network_mode') ?? '')
+
+function networksOf(node: YAMLMap): readonly string[] {
+  const value = valueOf(node, 'networks')
+  if (isMap(value)) return value.items.map(({ key }) => keyOf(key))
+  return isSeq(value) ? value.items.map((item) => textOf(item) ?? '') : []
+}
+
+/** Adds the alias on all of the merged service's networks, or on the default network if it has none. */
+function addAlias(context: RuleContext, alias: string): void {
+  const definitions = definitionsOf(context)
+  const names = new Set(definitions.flatMap(({ node }) => networksOf(node)))
+  if (names.size === 0) {
+    setKey(context.node, 'networks', mapping({ default: new YAMLMap() }))
+    names.add('default')
+  }
+  for (const name of names) {
+    const attached = definitions.filter(({ node }) => networksOf(node).includes(name))
+    // The aliases come from the last file that sets options for this network.
+    const part = attached.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? attached.at(-1)
+    if (part === undefined) continue
+    addAliasOn(part.node, name, alias)
+    part.markChanged()
+  }
+}
+
+function addAliasOn(node: YAMLMap, network: string, alias: string): void {
+  if (mapIn(node, 'networks') === null) {
+    const names = networksOf(node)
+    setKey(node, 'networks', mapping(Object.fromEntries(names.map((name) => [name, new Scalar(null)]))))
+  }
+  const uses = ensureMap(node, 'networks')
+  uses.flow = false
+  const use = ensureMap(uses, network)
+  const aliases = seqIn(use, 'aliases') ?? list([])
+  const existing = plainOf(aliases)
+  if (!Array.isArray(existing) || !existing.includes(alias))
+    aliases.items.push(isPlain(alias) ? plainScalar(alias) : quoted(alias))
+  setKey(use, 'aliases', aliases)
+  use.flow = false
+}
+
+const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z0-9_.-]*$/.test(name)

@@ -1,0 +1,124 @@
+// Converts inline and variable-based secrets and configs. Stacks support only files and external objects.
+import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
+import { dotEnvOf } from '../../load/loadFiles.ts'
+import { substitute } from '../../load/template.ts'
+import { toProjectPath } from '../referencedFiles.ts'
+import { nameFromPath } from '../names.ts'
+import { foldersOf, rebasePath } from '../relativePaths.ts'
+import type { RuleContext } from '../ruleContext.ts'
+import { dropKey, hasKey, setKey, textIn, plainScalar } from '../yamlNodes.ts'
+
+export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+  rebaseFile(context)
+  if (hasKey(context.node, 'content')) content(context, kind, name)
+  if (hasKey(context.node, 'environment')) adaptEnvironmentSource(context, kind, name)
+}
+
+function rebaseFile(context: RuleContext): void {
+  const file = textIn(context.node, 'file')
+  const [from, to] = foldersOf(context)
+  if (file === null || from === to || rebasePath(file, from, to) === file) return
+  setKey(context.node, 'file', plainScalar(rebasePath(file, from, to)))
+  context.markChanged()
+}
+
+function content(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+  const { node } = context
+  const { text, filled, unresolved } = interpolateContent(context, textIn(node, 'content') ?? '')
+  const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
+  context.propose({
+    key: 'content',
+    effect: 'changed',
+    title: `content becomes the file ${path}`,
+    reason: 'A stack reads configs from files.',
+    hint: [
+      ...(filled.size === 0
+        ? []
+        : [`The file contains the current values of ${[...filled].join(', ')}. Update it if they change.`]),
+      ...(unresolved.size === 0
+        ? []
+        : [
+            `Not replaced: ${[...unresolved].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
+          ]),
+    ].join(' '),
+    switchable: false,
+  })
+  addFile(context, path, text)
+  dropKey(node, 'content')
+  setKey(node, 'file', plainScalar(`./${path}`))
+}
+
+/** Matches `$$`, `$A` and `${A…}`, including one nested variable. */
+const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
+
+/**
+ * Interpolates as Compose would, because config files are not interpolated at deploy time. Unset variables and
+ * stack variables that may be secret are left as written and returned in `unresolved`.
+ */
+function interpolateContent(
+  { stack }: RuleContext,
+  content: string,
+): { readonly text: string; readonly filled: ReadonlySet<string>; readonly unresolved: ReadonlySet<string> } {
+  const inFile = dotEnvOf(stack.source)
+  const filled = new Set<string>()
+  const unresolved = new Set<string>()
+  const text = content.replace(variablePattern, (raw) => {
+    const { text: value, uses, issues } = substitute(raw, stack.lookup)
+    const isUnresolved = uses.some(({ name, fallback }) => {
+      const known = stack.lookup(name)
+      return known === undefined
+        ? fallback === null
+        : // The main process masks a hidden value as `${NAME}`.
+          known === `\${${name}}` || (inFile.get(name) !== known && mayBeSecret(name, known))
+    })
+    const isNested = raw.includes('{', 2)
+    if (isUnresolved || isNested || issues.some(({ kind }) => kind !== 'foreign')) {
+      unresolved.add(raw)
+      return raw
+    }
+    for (const { name } of uses) filled.add(name)
+    return value
+  })
+  return { text, filled, unresolved }
+}
+
+function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+  const { node, stack } = context
+  const variableName = textIn(node, 'environment') ?? ''
+  const value = stack.source.env[variableName] ?? dotEnvOf(stack.source).get(variableName) ?? null
+  const noun = kind === 'secrets' ? 'secret' : 'config'
+  const external = { id: 'external', label: `A ${noun} that already exists in the swarm` }
+  const file = { id: 'file', label: `A file with the value of ${variableName}` }
+  const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
+  const { way } = context.propose({
+    key: 'environment',
+    effect: 'asked',
+    title: (choice) =>
+      choice.way === 'file'
+        ? `The ${noun} ${name} becomes the file ${path}`
+        : `The ${noun} ${name} becomes external`,
+    reason: `A stack cannot read a ${noun} from a variable.`,
+    hint: (choice) =>
+      choice.way === 'file' ? '' : `Create the ${noun} ${name} before the stack is deployed.`,
+    switchable: false,
+    ways: value === null ? [external] : [external, file],
+    way: 'external',
+  })
+  dropKey(node, 'environment')
+  if (way === 'file' && value !== null) {
+    addFile(context, path, value)
+    setKey(node, 'file', plainScalar(`./${path}`))
+  } else setKey(node, 'external', plainScalar('true'))
+}
+
+/** Appends a number if the file exists. The path is relative to the Compose file. */
+function uniquePath(context: RuleContext, path: string): string {
+  const isTaken = (each: string): boolean => context.stack.files.has(toProjectPath(context, each))
+  if (!isTaken(path)) return path
+  for (let count = 2; ; count++) if (!isTaken(`${path}_${count}`)) return `${path}_${count}`
+}
+
+function addFile(context: RuleContext, raw: string, text: string): void {
+  const path = toProjectPath(context, raw)
+  context.stack.files.set(path, { path, text, encoding: 'utf8' })
+}

@@ -1,0 +1,148 @@
+// Replaces `include` with merged files, preserving their relative paths and variables.
+import { isMap, isSeq, visit } from 'yaml'
+import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
+import { dotEnvOf } from '../../load/loadFiles.ts'
+import { substitute } from '../../load/template.ts'
+import { folderOf, foldersOf, joinPath } from '../relativePaths.ts'
+import type { RuleContext } from '../ruleContext.ts'
+import { dropKey, hasKey, pairOf, textsOf, valueOf } from '../yamlNodes.ts'
+
+interface Inclusion {
+  readonly paths: readonly string[]
+  /** The base folder for relative paths in the included files. */
+  readonly folder: string
+  readonly envFiles: readonly string[]
+}
+
+/** @param base the base folder of the including file */
+function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
+  return (isSeq(value) ? value.items : [value]).flatMap((item) => {
+    const pathsAt = (key: string): readonly string[] =>
+      textsOf(isMap(item) ? valueOf(item, key) : null).map((path) => joinPath(base, path))
+    const paths = isMap(item) ? pathsAt('path') : textsOf(item).map((path) => joinPath(base, path))
+    const [first] = paths
+    if (first === undefined) return []
+    const folder = pathsAt('project_directory')[0] ?? folderOf(first)
+    const hasEnvFile = isMap(item) && hasKey(item, 'env_file')
+    // `env_file: /dev/null` makes Compose skip all env files, including .env.
+    const scoped = pathsAt('env_file').filter((path) => path !== 'dev/null')
+    return [{ paths, folder, envFiles: hasEnvFile ? scoped : [joinPath(folder, '.env')] }]
+  })
+}
+
+/** As in Compose, later env files override earlier ones, and the including file's variables override both. */
+function variablesFor({ file, stack }: RuleContext, envFiles: readonly string[]): ReadonlyMap<string, string> {
+  const { files, source, included } = stack
+  const scoped = envFiles.flatMap((path) => {
+    const found = files.get(path)
+    if (found === undefined) return []
+    return [
+      ...dotEnvOf({ ...source, files: [{ ...found, path: '.env' }], compose: ['.env'], readsDotEnv: true }),
+    ]
+  })
+  return new Map([...scoped, ...(included.get(file.path)?.variables ?? [])])
+}
+
+/** A stack has one set of variables, so an included file's values become defaults, except possible secrets. */
+export function inlineIncludedVariables(context: RuleContext): void {
+  const { file, stack, node } = context
+  const inclusion = stack.included.get(file.path)
+  if (inclusion === undefined) return
+  const scoped = new Map([...inclusion.variables].filter(([name]) => stack.lookup(name) === undefined))
+  const filled = new Set<string>()
+  const secret = new Set<string>()
+  visit(file.document, {
+    Scalar: (key, scalar) => {
+      if (key === 'key' || typeof scalar.value !== 'string') return
+      scalar.value = scalar.value.replace(variablePattern, (raw: string, braced?: string, bare?: string) => {
+        const name = braced ?? bare ?? ''
+        const value = scoped.get(name)
+        if (value === undefined) return raw
+        const isSecret = mayBeSecret(name, value)
+        ;(isSecret ? secret : filled).add(name)
+        return isSecret ? raw : withDefault(raw, name, value)
+      })
+    },
+  })
+  const from = inclusion.envFiles.join(', ')
+  if (filled.size > 0) {
+    context.propose({
+      key: 'variables',
+      effect: 'changed',
+      title: `Variables specific to ${file.path} become default values: ${[...filled].join(', ')}`,
+      reason: `The values come from ${from}. A stack uses the same variables for all of its files.`,
+      switchable: false,
+    })
+  }
+  if (secret.size === 0) return
+  stack.problems.push({
+    severity: 'warning',
+    code: 'adapt.includedVariables',
+    message: `${file.path} uses ${[...secret].join(', ')} from ${from}, which a stack does not read.`,
+    hint: 'Set the values as stack variables. They may be secret, so they are not written to the file.',
+    path: '',
+    place: file.place(node),
+  })
+}
+
+/** Using a default lets the loader convert the value to the type of its key: string, number or boolean. */
+function withDefault(raw: string, name: string, value: string): string {
+  const isAlternative = /^\$\{\w+:?\+/.test(raw)
+  if (isAlternative || /[$}]/.test(value))
+    return substitute(raw, () => value).text.replaceAll('$', '$$$$')
+  if (value !== '') return `\${${name}:-${value}}`
+  // With a colon, an empty value counts as unset.
+  return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
+}
+
+/** Also matches `$$`, so that an escaped dollar sign does not start a variable. */
+const variablePattern = /\$(?:\$|\{([A-Za-z_]\w*)[^{}]*\}|([A-Za-z_]\w*))/g
+
+function warnMissingEnvFiles(context: RuleContext, paths: readonly string[], envFiles: readonly string[]): void {
+  const { file, node, stack } = context
+  const missing = envFiles.filter((path) => !stack.files.has(path))
+  if (missing.length === 0) return
+  stack.problems.push({
+    severity: 'warning',
+    code: 'adapt.includedEnvMissing',
+    message: `${paths.join(', ')} ${paths.length === 1 ? 'uses' : 'use'} variables from ${missing.join(', ')}, which could not be found.`,
+    hint: 'Add it to the stack’s files and adapt again, or set the variables on the stack.',
+    path: 'include',
+    place: file.place(pairOf(node, 'include')?.key),
+  })
+}
+
+/** Adds included files to the merge list, after the including file. */
+export function adaptInclude(context: RuleContext): void {
+  const { node, file, stack } = context
+  if (!hasKey(node, 'include')) return
+  const inclusions = inclusionsOf(valueOf(node, 'include'), foldersOf(context)[0])
+  const paths = [...new Set(inclusions.flatMap((each) => each.paths))]
+  const missing = paths.filter((path) => !stack.files.has(path))
+  context.propose({
+    key: 'include',
+    effect: missing.length === 0 ? 'changed' : 'refused',
+    title:
+      missing.length === 0
+        ? `include becomes ${paths.length === 1 ? 'a file that is' : `${paths.length} files that are`} merged: ${paths.join(', ')}`
+        : `include is removed: ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
+    reason: 'Stack files do not support include, but several files can be merged.',
+    hint: missing.length > 0 ? 'Add the missing files to the stack and adapt again.' : '',
+    switchable: false,
+  })
+  const at = stack.compose.indexOf(file.path)
+  const added = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
+  // Insert after this file: the first file sets the base folder, and included files cannot conflict with it.
+  stack.compose.splice(at + 1, 0, ...added)
+  for (const { paths: includedPaths, folder, envFiles } of inclusions) {
+    warnMissingEnvFiles(
+      context,
+      includedPaths,
+      envFiles.filter((path) => path !== joinPath(folder, '.env')),
+    )
+    const variables = variablesFor(context, envFiles)
+    for (const path of includedPaths)
+      if (added.includes(path)) stack.included.set(path, { folder, envFiles, variables })
+  }
+  dropKey(node, 'include')
+}

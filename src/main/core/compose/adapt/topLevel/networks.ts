@@ -1,0 +1,86 @@
+// Converts single-host networks to overlay networks.
+import { isMap, type YAMLMap } from 'yaml'
+import { networkKeySupport } from '../keySupport.ts'
+import { dropUnsupportedKeys } from '../service/unsupportedKeys.ts'
+import type { RuleContext } from '../ruleContext.ts'
+import { dropKey, hasKey, keyOf, mapIn, seqIn, setKey, textIn, plainScalar } from '../yamlNodes.ts'
+
+export function adaptNetwork(context: RuleContext, name: string): void {
+  const { node } = context
+  const driver = textIn(node, 'driver')
+  if (driver === 'bridge' || driver === 'default') {
+    const { on } = context.propose({
+      key: 'driver',
+      effect: 'changed',
+      title: `The network ${name} becomes an overlay network`,
+      reason: 'A bridge network is limited to one host. An overlay network connects services across nodes.',
+      switchable: false,
+    })
+    if (on) setKey(node, 'driver', plainScalar('overlay'))
+  } else if (driver !== null && ['macvlan', 'ipvlan', 'host', 'none'].includes(driver)) {
+    const { on } = context.propose({
+      key: 'driver',
+      effect: 'refused',
+      title: `The network ${name} becomes an overlay network instead of ${driver}`,
+      reason: `A ${driver} network is limited to one host.`,
+      hint: driver.endsWith('vlan')
+        ? 'Create a config-only network on each node, create a swarm-scoped network from it, and declare that network as external.'
+        : `Declare it as an external network named ${driver}.`,
+    })
+    if (on) {
+      setKey(node, 'driver', plainScalar('overlay'))
+      dropKey(node, 'driver_opts')
+    }
+  }
+  dropBridgeOptions(context)
+  adaptIpam(context)
+  dropUnsupportedKeys(context, networkKeySupport)
+}
+
+function dropBridgeOptions(context: RuleContext): void {
+  const options = mapIn(context.node, 'driver_opts')
+  if (options === null) return
+  const kept = options.items.filter(
+    ({ key }) =>
+      !/^com\.docker\.network\.(bridge|container_iface)|^parent$|^macvlan|^ipvlan/.test(keyOf(key)),
+  )
+  if (kept.length === options.items.length) return
+  const { on } = context.propose({
+    key: 'driver_opts',
+    effect: 'dropped',
+    title: 'Bridge options in driver_opts are dropped',
+    reason: 'They refer to a network device on a single host.',
+  })
+  if (!on) return
+  options.items = kept
+  if (kept.length === 0) dropKey(context.node, 'driver_opts')
+}
+
+function adaptIpam(context: RuleContext): void {
+  const found = mapIn(context.node, 'ipam')
+  if (found === null) return
+  const configs = seqIn(found, 'config')
+  const subnets = (configs?.items ?? []).filter((item) => isMap(item))
+  const unsupported = [
+    ...keysExcept(['driver', 'config'], found),
+    ...subnets.flatMap((each) => keysExcept(['subnet'], each)),
+  ]
+  if (unsupported.length === 0) return
+  context.propose({
+    key: 'ipam',
+    effect: 'dropped',
+    title: `${[...new Set(unsupported)].join(', ')} of ipam ${unsupported.length === 1 ? 'is' : 'are'} dropped`,
+    reason: 'Stack files can set only the subnets. Swarm assigns the addresses.',
+    switchable: false,
+  })
+  for (const key of keysExcept(['driver', 'config'], found)) dropKey(found, key)
+  for (const each of subnets) for (const key of keysExcept(['subnet'], each)) dropKey(each, key)
+  if (configs !== null) {
+    configs.items = subnets.filter((each) => hasKey(each, 'subnet'))
+    if (configs.items.length === 0) dropKey(found, 'config')
+  }
+  if (found.items.length === 0) dropKey(context.node, 'ipam')
+}
+
+const keysExcept = (known: readonly string[], map: YAMLMap): readonly string[] =>
+  map.items.map(({ key }) => keyOf(key)).filter((key) => !known.includes(key))

@@ -1,0 +1,53 @@
+// Sets the file format version, which applies to all files of a stack.
+import { isMap, isNode, Pair } from 'yaml'
+import type { RuleContext } from '../ruleContext.ts'
+import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../yamlNodes.ts'
+
+/** A Swarm-compatible file keeps its version unless a change requires a later one. */
+export function adaptVersions(files: readonly RuleContext[], services: readonly RuleContext[], isChanged: boolean): void {
+  const needed = Math.max(8, ...services.map(requiredMinorVersion))
+  for (const file of files) adaptVersion(file, needed, isChanged)
+}
+
+/** The lowest 3.x version, starting at 3.8, that supports all of the service's keys. */
+function requiredMinorVersion({ node }: RuleContext): number {
+  const uses = mapIn(node, 'networks')?.items ?? []
+  if (uses.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
+  if (hasKey(mapIn(node, 'healthcheck'), 'start_interval')) return 12
+  return hasKey(node, 'cgroupns_mode') || hasKey(mapIn(node, 'deploy', 'resources', 'limits'), 'pids') ? 9 : 8
+}
+
+function adaptVersion(context: RuleContext, needed: number, isChanged: boolean): void {
+  const { node } = context
+  const pair = pairOf(node, 'version')
+  const current = textOf(pair?.value)
+  const minor = /^3(?:\.(\d+))?$/.exec(current ?? '')
+  if (minor !== null && (!isChanged || Number(minor[1] ?? '0') >= needed)) return
+  if (pair === undefined && !isChanged) return
+  context.propose({
+    key: 'version',
+    effect: 'changed',
+    title: `version ${current === null ? '' : `${current} `}becomes 3.${needed}`,
+    reason:
+      current === null
+        ? 'The version tells Docker which file format to use.'
+        : minor === null
+          ? 'Stack files use version 3.'
+          : `The adapted file requires version 3.${needed} or later.`,
+    switchable: false,
+    at: pair?.key,
+  })
+  const version = quoted(`3.${needed}`)
+  if (pair !== undefined) {
+    pair.value = version
+    return
+  }
+  const versionPair = new Pair(plainScalar('version'), version)
+  const first = node.items[0]?.key
+  // Keep the file's header comment above the new key.
+  if (isNode(first)) {
+    versionPair.key.commentBefore = first.commentBefore
+    first.commentBefore = undefined
+  }
+  node.items.unshift(versionPair)
+}

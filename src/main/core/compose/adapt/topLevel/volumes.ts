@@ -1,0 +1,73 @@
+// Adapts named volumes, which are separate on each node unless they are on a network share.
+import { pathOnNodes } from '../names.ts'
+import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
+import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
+import { dropKey, hasKey, mapIn, setKey, textIn, ensureMap, plainScalar } from '../yamlNodes.ts'
+
+/** Skips volumes that are external or have a driver, unless they bind a relative folder. */
+export function adaptVolume(context: RuleContext, name: string): void {
+  const { node, stack } = context
+  const folder = boundFolder(context)
+  if (folder === null && ['driver', 'driver_opts', 'external'].some((key) => hasKey(node, key))) {
+    const isLocal =
+      textIn(node, 'driver') === 'local' && !hasKey(node, 'driver_opts') && !hasKey(node, 'external')
+    if (isLocal) stack.localVolumes.add(name)
+    return
+  }
+  const toNodePath = (text: string | null): string => pathOnNodes(stack.stack, folder ?? '', (text ?? '').trim())
+  const { on, way, text } = context.propose({
+    key: folder === null ? 'volumes' : 'driver_opts',
+    idSuffix: 'driver',
+    effect: 'asked',
+    title: (choice) => {
+      const saved = findSavedShare(context, choice.way)
+      if (saved !== null) return `The volume ${name} is stored on the share ${saved.name}`
+      if (choice.way === 'bind') return `The volume ${name} uses the folder ${toNodePath(choice.text)} on the node`
+      return choice.way === 'nfs' || choice.way === 'cifs'
+        ? `The volume ${name} is stored on ${choice.text || (choice.way === 'nfs' ? 'an NFS share' : 'a CIFS share')}`
+        : `The volume ${name} is local to each node${folder === null ? '' : ` and no longer uses ${folder}`}`
+    },
+    reason:
+      folder === null
+        ? 'In a swarm, each node creates its own empty volume, unless the volume is on a network share.'
+        : `${folder} is relative to the Compose file and exists on only one host, but tasks can run on any node.`,
+    hint: (choice) => {
+      const saved = findSavedShare(context, choice.way)
+      if (saved !== null) return passwordHint(saved)
+      if (choice.way === 'bind')
+        return 'Enter an absolute path, and create it on every node that can run a service with this volume.'
+      return choice.way === 'nfs'
+        ? 'Enter the server and path, such as nas.example.com:/export/data.'
+        : choice.way === 'cifs'
+          ? 'Enter the share, such as //nas.example.com/data for guest access, or //user@nas.example.com/data with the password in the variable SHARE_PASSWORD.'
+          : 'Pin the services that use it to one node (deploy.placement.constraints). Otherwise, they lose access to their data when they move.'
+    },
+    ways: [
+      { id: 'local', label: 'A volume on each node' },
+      ...shareChoices(context),
+      ...(folder === null ? [] : [{ id: 'bind', label: 'A folder that you create on the nodes' }]),
+    ],
+    way: 'local',
+    text: '',
+    textFor: ['nfs', 'cifs', 'bind'],
+    at: node.range === undefined || node.range === null ? undefined : node,
+  })
+  if (!on) return
+  if (way === 'bind') {
+    setKey(ensureMap(node, 'driver_opts'), 'device', plainScalar(toNodePath(text)))
+    return
+  }
+  for (const key of ['driver', 'driver_opts']) dropKey(node, key)
+  if (way === 'local') {
+    setKey(node, 'driver', plainScalar('local'))
+    stack.localVolumes.add(name)
+  } else for (const pair of shareVolume(context, way, text ?? '').items) node.items.push(pair)
+}
+
+/** Returns the relative folder that the volume binds through driver_opts, or null. */
+function boundFolder(context: RuleContext): string | null {
+  const options = mapIn(context.node, 'driver_opts')
+  const isBind = /(^|,)r?bind(,|$)/.test(expandVariables(context, textIn(options, 'o') ?? ''))
+  const device = expandPath(context, textIn(options, 'device') ?? '')
+  return isBind && device !== '' && !device.startsWith('/') ? device : null
+}

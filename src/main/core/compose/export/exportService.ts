@@ -1,0 +1,327 @@
+// Exports one deployed service, with its keys in the conventional order.
+import { isWithin, parseSubnet } from '../../../../shared/network/subnets.ts'
+import { toFamiliarImage } from '../../docker/imageReference.ts'
+import { namespaceLabel, imageLabel } from '../convert/convertContext.ts'
+import {
+  type ExportContext,
+  omitEmpty,
+  findNetwork,
+  omitIfUnset,
+  type Tree,
+  omitDefault,
+  omitKeys,
+  exportDuration,
+} from './exportContext.ts'
+import type { LiveNetwork, LiveService, LiveResources, LiveUpdateConfig, LiveContainer } from './liveSchemas.ts'
+import { containerFields, healthcheckFields } from '../load/service.ts'
+import { exportMounts } from './exportMounts.ts'
+import { stripStackPrefix } from './names.ts'
+import { exportCredentialSpec, exportObjectReferences } from './exportFileObjects.ts'
+import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
+
+/** @param key the service's name in the file */
+export function exportService(context: ExportContext, service: LiveService, key: string): Tree | null {
+  const container = service.Spec.TaskTemplate.ContainerSpec
+  if (!container) {
+    context.notes.push(
+      `${service.Spec.Name} runs a plugin instead of a container, which a stack file cannot express.`,
+    )
+    return null
+  }
+  noteUnsupported(context, service, container)
+  return {
+    image: exportImage(context, service, container),
+    ...containerFields.fromEngine(container),
+    environment: exportEnvironment(container.Env),
+    labels: omitEmpty(omitKeys(container.Labels, namespaceLabel)),
+    ports: exportPorts(service),
+    volumes: exportMounts(context, service),
+    networks: exportNetworks(context, service, key),
+    secrets: exportObjectReferences(context, container, 'secrets'),
+    configs: exportObjectReferences(context, container, 'configs'),
+    credential_spec: exportCredentialSpec(context, container),
+    healthcheck: exportHealthcheck(context, container),
+    extra_hosts: omitEmpty(container.Hosts.map(exportHost)),
+    dns: omitEmpty(container.DNSConfig?.Nameservers),
+    dns_search: omitEmpty(container.DNSConfig?.Search),
+    cap_add: omitEmpty(container.CapabilityAdd.map(exportCapability)),
+    cap_drop: omitEmpty(container.CapabilityDrop.map(exportCapability)),
+    ulimits: omitEmpty(
+      Object.fromEntries(
+        container.Ulimits.map(({ Name, Soft, Hard }) => [
+          Name,
+          Soft === Hard ? Hard : { soft: Soft, hard: Hard },
+        ]),
+      ),
+    ),
+    logging: exportLogging(service),
+    deploy: exportDeploy(context, service),
+  }
+}
+
+/** Prefers the image from the last deployed file if it is still current. Omits the digest of a resolved tag. */
+function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
+  const [running = ''] = container.Image.split('@')
+  const declared = service.Spec.Labels[imageLabel] ?? ''
+  if (declared !== '' && (declared === container.Image || toFamiliarImage(declared).split('@')[0] === running))
+    return declared
+  if (running.includes(':') && container.Image.includes('@')) {
+    if (live.stack === null || declared !== '') {
+      notes.push(`${service.Spec.Name} runs ${container.Image}. The file uses ${running} without the digest.`)
+    }
+    return running
+  }
+  return container.Image
+}
+
+/** Uses a mapping, or a list if a variable is set more than once. */
+function exportEnvironment(lines: readonly string[]): Tree | string[] | undefined {
+  const entries = lines.map((line): [string, string | null] => {
+    const at = line.indexOf('=')
+    return at === -1 ? [line, null] : [line.slice(0, at), line.slice(at + 1)]
+  })
+  const isMapping = new Set(entries.map(([key]) => key)).size === entries.length
+  return isMapping ? omitEmpty(Object.fromEntries(entries)) : [...lines]
+}
+
+function exportPorts({ Spec }: LiveService): (string | Tree)[] | undefined {
+  return omitEmpty(
+    (Spec.EndpointSpec?.Ports ?? []).map((port) => {
+      const protocol = port.Protocol.toLowerCase() || 'tcp'
+      if (port.PublishMode === 'ingress' || port.PublishMode === '') {
+        const published = port.PublishedPort === 0 ? '' : `${port.PublishedPort}:`
+        return `${published}${port.TargetPort}${protocol === 'tcp' ? '' : `/${protocol}`}`
+      }
+      return {
+        target: port.TargetPort,
+        published: omitDefault(port.PublishedPort, 0),
+        protocol: omitDefault(protocol, 'tcp'),
+        mode: port.PublishMode,
+      }
+    }),
+  )
+}
+
+function exportHealthcheck(context: ExportContext, { Healthcheck: check }: LiveContainer): Tree | undefined {
+  if (!check) return undefined
+  if (check.Test.length === 1 && check.Test[0] === 'NONE') return { disable: true }
+  if (check.StartInterval !== 0) context.requireVersion(12)
+  // An empty health check is exported as an empty mapping.
+  return healthcheckFields.fromEngine(check)
+}
+
+/** `10.0.0.1 db` → `db:10.0.0.1`. */
+function exportHost(line: string): string {
+  const [address = '', ...names] = line.split(/\s+/)
+  return `${names.join(' ')}:${address}`
+}
+
+const exportCapability = (name: string): string => name.replace(/^CAP_/, '')
+
+const exportLogging = ({ Spec }: LiveService): Tree | undefined =>
+  Spec.TaskTemplate.LogDriver
+    ? (omitIfUnset({
+        driver: omitDefault(Spec.TaskTemplate.LogDriver.Name, ''),
+        options: omitEmpty(Spec.TaskTemplate.LogDriver.Options),
+      }) ?? {})
+    : undefined
+
+function noteUnsupported({ notes }: ExportContext, service: LiveService, container: LiveContainer): void {
+  const settings: readonly (readonly [unknown, string])[] = [
+    [container.Privileges?.SELinuxContext, 'an SELinux context'],
+    [container.Privileges?.Seccomp, 'a seccomp profile'],
+    [container.Privileges?.AppArmor, 'an AppArmor mode'],
+    [container.Privileges?.NoNewPrivileges, 'no-new-privileges'],
+    [container.Groups.length > 0, 'additional groups'],
+    [(container.DNSConfig?.Options.length ?? 0) > 0, 'DNS options'],
+    [container.OomScoreAdj !== 0, 'an OOM score'],
+    [container.Hosts.some((line) => line.split(/\s+/).length > 2), 'several host names for one address'],
+  ]
+  const unsupported = settings.flatMap(([isSet, label]) => (isSet ? [label] : []))
+  if (unsupported.length > 0) {
+    notes.push(`${service.Spec.Name} has ${unsupported.join(', ')}, which a stack file cannot express.`)
+  }
+}
+
+/** Exports the `deploy` settings that differ from Docker's defaults, or undefined if there are none. */
+function exportDeploy(context: ExportContext, service: LiveService): Tree | undefined {
+  const { Spec } = service
+  const template = Spec.TaskTemplate
+  return omitIfUnset({
+    ...exportMode(context, service),
+    labels: omitEmpty(omitKeys(Spec.Labels, namespaceLabel, imageLabel)),
+    endpoint_mode: Spec.EndpointSpec?.Mode === 'vip' ? undefined : omitDefault(Spec.EndpointSpec?.Mode ?? '', ''),
+    placement: omitIfUnset({
+      constraints: omitEmpty(template.Placement?.Constraints),
+      preferences: omitEmpty(
+        (template.Placement?.Preferences ?? []).map(({ Spread }) => ({
+          spread: Spread?.SpreadDescriptor ?? '',
+        })),
+      ),
+      max_replicas_per_node: omitDefault(template.Placement?.MaxReplicas ?? 0, 0),
+    }),
+    resources: exportResources(context, service),
+    restart_policy: exportRestartPolicy(service),
+    update_config: exportUpdateConfig(Spec.UpdateConfig),
+    rollback_config: exportUpdateConfig(Spec.RollbackConfig),
+  })
+}
+
+function exportMode({ notes }: ExportContext, { Spec }: LiveService): Tree {
+  const { Mode } = Spec
+  if (Mode?.Global) return { mode: 'global' }
+  if (Mode?.GlobalJob) return { mode: 'global-job' }
+  if (Mode?.ReplicatedJob) {
+    const { MaxConcurrent, TotalCompletions } = Mode.ReplicatedJob
+    const total = TotalCompletions ?? MaxConcurrent ?? 1
+    if ((MaxConcurrent ?? 1) !== total) {
+      notes.push(
+        `The job ${Spec.Name} runs ${MaxConcurrent ?? 1} of its ${total} tasks at a time. When deployed from a file, it runs all of them at once.`,
+      )
+    }
+    return { mode: 'replicated-job', replicas: omitDefault(total, 1) }
+  }
+  return { replicas: omitDefault(Mode?.Replicated?.Replicas ?? 1, 1) }
+}
+
+function exportResources(context: ExportContext, { Spec }: LiveService): Tree | undefined {
+  const { Limits, Reservations } = Spec.TaskTemplate.Resources ?? {}
+  const pids = omitDefault(Limits?.Pids ?? 0, 0)
+  if (pids !== undefined) context.requireVersion(9)
+  const generic = Reservations?.GenericResources ?? []
+  if (
+    generic.some(({ NamedResourceSpec }) => NamedResourceSpec !== undefined && NamedResourceSpec !== null)
+  ) {
+    context.notes.push(`${Spec.Name} reserves resources by name, which a stack file cannot express.`)
+  }
+  const discrete = generic.flatMap(({ DiscreteResourceSpec: spec }) =>
+    spec ? [{ discrete_resource_spec: { kind: spec.Kind, value: spec.Value } }] : [],
+  )
+  return omitIfUnset({
+    limits: omitIfUnset({ ...exportCpuAndMemory(Limits), pids }),
+    reservations: omitIfUnset({ ...exportCpuAndMemory(Reservations), generic_resources: omitEmpty(discrete) }),
+  })
+}
+
+const exportCpuAndMemory = (amounts: LiveResources): Tree => ({
+  cpus: amounts?.NanoCPUs ? formatNanoCpus(amounts.NanoCPUs) : undefined,
+  memory: amounts?.MemoryBytes ? formatComposeBytes(amounts.MemoryBytes) : undefined,
+})
+
+/**
+ * Keeps an explicit policy even if it matches the default. Removing it would change the task spec and restart
+ * the tasks.
+ */
+function exportRestartPolicy({ Spec }: LiveService): Tree | undefined {
+  const policy = Spec.TaskTemplate.RestartPolicy
+  if (!policy) return undefined
+  return {
+    condition: policy.Condition === '' ? 'any' : policy.Condition,
+    delay: exportDuration(policy.Delay),
+    max_attempts: omitDefault(policy.MaxAttempts ?? 0, 0),
+    window: exportDuration(policy.Window),
+  }
+}
+
+function exportUpdateConfig(config: LiveUpdateConfig | null | undefined): Tree | undefined {
+  if (!config) return undefined
+  return {
+    parallelism: config.Parallelism ?? 1,
+    delay: exportDuration(omitDefault(config.Delay, 0)),
+    failure_action: config.FailureAction === 'pause' ? undefined : omitDefault(config.FailureAction, ''),
+    monitor: exportDuration(omitDefault(config.Monitor, 0)),
+    max_failure_ratio: omitDefault(config.MaxFailureRatio, 0),
+    order: config.Order === 'stop-first' ? undefined : omitDefault(config.Order, ''),
+  }
+}
+
+/** Options that Docker adds automatically. */
+const generatedOptions = ['com.docker.network.driver.overlay.vxlanid_list']
+
+/** Returns undefined if the service is only on the stack's default network. */
+export function exportNetworks(
+  context: ExportContext,
+  service: LiveService,
+  key: string,
+): Tree | string[] | undefined {
+  const uses = service.Spec.TaskTemplate.Networks.map((use) => {
+    const network = findNetwork(context, use.Target)
+    const name = network?.Name ?? use.Target
+    const driverOpts = omitEmpty(use.DriverOpts)
+    if (driverOpts !== undefined) context.requireVersion(13)
+    return {
+      name,
+      key: declareNetwork(context, name, network),
+      detail: omitIfUnset({ aliases: omitEmpty(exportAliases(use.Aliases, key)), driver_opts: driverOpts }),
+    }
+  })
+  if (uses.length === 0) {
+    context.notes.push(
+      `${service.Spec.Name} is not attached to a network. Deploying the file attaches it to the stack’s default network.`,
+    )
+    return undefined
+  }
+  const [only] = uses
+  if (uses.length === 1 && only?.key === 'default' && only.detail === undefined) return undefined
+  return uses.every(({ detail }) => detail === undefined)
+    ? uses.map((use) => use.key)
+    : Object.fromEntries(uses.map((use) => [use.key, use.detail ?? null]))
+}
+
+/** Removes one occurrence of the service name, which every deploy adds as an alias. */
+function exportAliases(aliases: readonly string[], key: string): readonly string[] {
+  const index = aliases.lastIndexOf(key)
+  return index === -1 ? aliases : aliases.toSpliced(index, 1)
+}
+
+function declareNetwork(context: ExportContext, name: string, network: LiveNetwork | undefined): string {
+  const { stack } = context.live
+  const owned = network !== undefined && stack !== null && network.Labels[namespaceLabel] === stack
+  const key = context.keys.networks.keyFor(name)
+  if (Object.hasOwn(context.networks, key)) return key
+  const explicitName = stripStackPrefix(stack, name) === key ? undefined : name
+  if (!owned) {
+    context.networks[key] = { external: true, name: key === name ? undefined : name }
+    return key
+  }
+  const tree = {
+    name: explicitName,
+    driver: omitDefault(network.Driver, 'overlay'),
+    driver_opts: omitEmpty(omitKeys(network.Options ?? {}, ...generatedOptions)),
+    attachable: omitDefault(network.Attachable ?? false, false),
+    internal: omitDefault(network.Internal ?? false, false),
+    ipam: exportIpam(context, network),
+    labels: omitEmpty(omitKeys(network.Labels, namespaceLabel)),
+  }
+  if (network.EnableIPv6 === true) {
+    context.notes.push(`The network ${name} has IPv6 enabled, which a stack file cannot express.`)
+  }
+  context.networks[key] = omitIfUnset(tree) ?? null
+  return key
+}
+
+function exportIpam({ live, notes }: ExportContext, network: LiveNetwork): Tree | undefined {
+  const subnets = (network.IPAM?.Config ?? []).flatMap(({ Subnet }) =>
+    Subnet === null || Subnet === undefined || Subnet === '' ? [] : [Subnet],
+  )
+  const explicit = subnets.filter((subnet) => !isFromPool(subnet, live.pools))
+  for (const subnet of subnets.filter((each) => !explicit.includes(each))) {
+    notes.push(
+      `The subnet ${subnet} of ${network.Name} may have been assigned automatically. It is omitted so that Swarm can assign one again.`,
+    )
+  }
+  return omitIfUnset({
+    driver:
+      omitDefault(network.IPAM?.Driver ?? '', '') === 'default'
+        ? undefined
+        : omitDefault(network.IPAM?.Driver ?? '', ''),
+    config: omitEmpty(explicit.map((subnet) => ({ subnet }))),
+  })
+}
+
+/** Whether Docker could have assigned this subnet automatically. It does so for IPv4 only. */
+export const isFromPool = (
+  subnet: string,
+  pools: { readonly ranges: readonly string[]; readonly size: number },
+): boolean =>
+  parseSubnet(subnet)?.prefix === pools.size && pools.ranges.some((range) => isWithin(subnet, range))

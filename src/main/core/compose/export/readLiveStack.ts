@@ -1,0 +1,137 @@
+// Reads a deployed stack or service from Docker and exports it as a stack file.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { requestJson } from '../../docker/readRequests.ts'
+import { parseList, parseRecord, stackLabel, stackOf } from '../../docker/fieldSchemas.ts'
+import { inspectService } from '../../state/read/services.ts'
+import { readUnlistedNetworks } from '../../state/read/unlistedNetworks.ts'
+import { exportStack } from './exportStack.ts'
+import {
+  liveFileObject,
+  liveNetwork,
+  type LiveNetwork,
+  liveService,
+  type LiveService,
+  type LiveStack,
+} from './liveSchemas.ts'
+
+export interface ExportOptions {
+  /** Exports the whole stack. */
+  readonly stack?: string | undefined
+  /** Exports one service, by ID or name. It does not have to belong to a stack. */
+  readonly service?: string | undefined
+}
+
+const swarmPools = z.looseObject({
+  DefaultAddrPool: z.array(z.string()).nullish(),
+  SubnetSize: z.number().nullish(),
+})
+
+/**
+ * Returns the stack file and notes about the settings that it cannot express.
+ * Reads /services, /networks, /networks/{id} (for unlisted networks), /secrets, /configs and /swarm.
+ * Throws `engine.notFound` or any other Docker error.
+ */
+export async function exportLive(
+  engine: Engine,
+  options: ExportOptions,
+  signal: AbortSignal,
+): Promise<{ source: StackSource; notes: string[] }> {
+  const live = await readLiveStack(engine, options, signal)
+  const { source, notes } = exportStack(live)
+  return {
+    source,
+    notes: [
+      ...(options.service !== undefined && live.stack !== null
+        ? [
+            `This service belongs to the stack ${live.stack}. Deploying the file under that name changes only this service.`,
+          ]
+        : []),
+      ...notes,
+    ],
+  }
+}
+
+/** Reads the requested services and the objects they may refer to. Throws the same errors as `exportLive`. */
+export async function readLiveStack(
+  engine: Engine,
+  options: ExportOptions,
+  signal: AbortSignal,
+): Promise<LiveStack> {
+  const { stack, services } = await readServices(engine, options, signal)
+  const [networks, secrets, configs, pools] = await Promise.all([
+    listObjects(engine, '/networks', liveNetwork, signal),
+    listObjects(engine, '/secrets', liveFileObject, signal),
+    listObjects(engine, '/configs', liveFileObject, signal),
+    readAddressPools(engine, signal),
+  ])
+  const unlistedIds = services
+    .flatMap(({ Spec }) => Spec.TaskTemplate.Networks.map(({ Target }) => Target))
+    .filter((id) => !networks.some(({ Id }) => Id === id))
+  const read = (raw: unknown): LiveNetwork => parseRecord(liveNetwork, raw, 'a network')
+  const isWholeStack = options.service === undefined
+  return {
+    stack,
+    services,
+    networks: [...networks, ...(await readUnlistedNetworks(engine, unlistedIds, read, signal))],
+    // For a single service, include only the secrets and configs that it uses.
+    secrets: isWholeStack ? secrets : secrets.filter(({ ID }) => usedObjectIds(services).has(ID)),
+    configs: isWholeStack ? configs : configs.filter(({ ID }) => usedObjectIds(services).has(ID)),
+    pools,
+  }
+}
+
+async function readServices(
+  engine: Engine,
+  options: ExportOptions,
+  signal: AbortSignal,
+): Promise<{ readonly stack: string | null; readonly services: readonly LiveService[] }> {
+  if (options.service !== undefined) {
+    const raw = await inspectService(engine, options.service, signal)
+    const service = parseRecord(liveService, raw, `service ${options.service}`)
+    return { stack: stackOf(service.Spec.Labels), services: [service] }
+  }
+  const { stack } = options
+  if (stack === undefined) {
+    throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
+  }
+  const listed = await listObjects(engine, '/services', liveService, signal, { label: [`${stackLabel}=${stack}`] })
+  const services = listed.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
+  if (services.length === 0)
+    throw new AppError('engine.notFound', `The stack ${stack} does not exist or has no services.`)
+  return { stack, services }
+}
+
+async function listObjects<S extends z.ZodType>(
+  engine: Engine,
+  path: string,
+  record: S,
+  signal: AbortSignal,
+  filters?: Readonly<Record<string, readonly string[]>>,
+): Promise<z.output<S>[]> {
+  const about = `the ${path.slice(1)}`
+  const raw = await requestJson(
+    engine,
+    { path, about, ...(filters === undefined ? {} : { query: { filters } }) },
+    signal,
+  )
+  return parseList(raw, about).map((each) => parseRecord(record, each, about))
+}
+
+async function readAddressPools(engine: Engine, signal: AbortSignal): Promise<LiveStack['pools']> {
+  const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const { DefaultAddrPool, SubnetSize } = parseRecord(swarmPools, raw, 'the swarm')
+  // Docker reports no pool if the swarm was created without one, and then uses this default.
+  const ranges = DefaultAddrPool?.length ? DefaultAddrPool : ['10.0.0.0/8']
+  return { ranges, size: SubnetSize ?? 24 }
+}
+
+const usedObjectIds = (services: readonly LiveService[]): ReadonlySet<string> =>
+  new Set(
+    services.flatMap(({ Spec }) => [
+      ...(Spec.TaskTemplate.ContainerSpec?.Secrets ?? []).map(({ SecretID }) => SecretID),
+      ...(Spec.TaskTemplate.ContainerSpec?.Configs ?? []).map(({ ConfigID }) => ConfigID),
+    ]),
+  )

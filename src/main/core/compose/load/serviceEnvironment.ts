@@ -1,0 +1,146 @@
+// Builds a service's environment from env_file, then `environment`. Stack variables supply missing values.
+import type { ComposeLocation } from '../../../../shared/model/stack.ts'
+import type { NullableMapping } from '../composeFile.ts'
+import { decodeText } from './decodeText.ts'
+import type { Files } from './files.ts'
+import type { Path, Problems } from './problems.ts'
+import { nullableMappingOf, setOwn, textOf, textOrTextsOf } from './valueReader.ts'
+import { at, entriesOf, itemsOf, placeOf, type SourceText, type Span, type Tree } from './tree.ts'
+import type { Lookup } from './variables.ts'
+
+export interface EnvironmentContext {
+  readonly files: Files
+  readonly lookup: Lookup
+  /** Like `lookup`, but ignores `.env`. */
+  readonly lookupGiven: Lookup
+  /** Called for each name without a value, which is passed through from the stack's variables. */
+  readonly onPassThrough: (name: string, place: ComposeLocation) => void
+  readonly problems: Problems
+}
+
+/** Returns undefined if the service has neither `environment` nor `env_file`. */
+export function environmentOf(
+  context: EnvironmentContext,
+  service: Tree,
+  path: Path,
+): NullableMapping | undefined {
+  const result: Record<string, string | null> = {}
+  const envFile = at(service, 'env_file')
+  const inline = nullableMappingOf(at(service, 'environment'))
+  const fromFiles: Record<string, string | null> = {}
+  for (const file of textOrTextsOf(envFile) ?? []) {
+    const stackFile = context.files.resolve(file, path.join('.'))
+    if (stackFile === undefined) {
+      context.problems.error(
+        'fileMissing',
+        [...path, 'env_file'],
+        envFile?.span ?? null,
+        `The file ${file} was not found.`,
+        `${context.files.missingFileHint(file)}, or remove it from env_file.`,
+      )
+      continue
+    }
+    const text = decodeText(stackFile, context.problems)
+    if (text !== null) readLines(context, text, fromFiles)
+  }
+  for (const { name, span } of findBareNames(at(service, 'environment'))) context.onPassThrough(name, placeOf(span))
+  for (const item of itemsOf(at(service, 'environment'))) {
+    warnAboutQuotes(context.problems, [...path, 'environment'], item.span, textOf(item) ?? '')
+  }
+  mergeVariables(result, fromFiles, context)
+  mergeVariables(result, inline ?? {}, context)
+  return envFile === undefined && inline === undefined ? undefined : result
+}
+
+function findBareNames(
+  environment: Tree | undefined,
+): readonly { readonly name: string; readonly span: Span }[] {
+  return [
+    ...entriesOf(environment).flatMap(({ key, keySpan, value }) =>
+      textOf(value) === undefined ? [{ name: key, span: keySpan }] : [],
+    ),
+    ...itemsOf(environment).flatMap((item) => {
+      const name = textOf(item)
+      return name === undefined || name.includes('=') ? [] : [{ name, span: item.span }]
+    }),
+  ]
+}
+
+/** A shell would strip the quotes, but Docker passes them to the application. */
+function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLocation, line: string): void {
+  const name = /^([^=]+)=(["']).*\2$/s.exec(line)?.[1]
+  if (name === undefined) return
+  problems.warning(
+    'quotedValue',
+    path,
+    where,
+    `The quotes around ${name} become part of its value.`,
+    'Remove the quotes. Everything after the = is used literally, including spaces.',
+  )
+}
+
+/**
+ * A bare name takes its value from the stack's variables. As in the CLI, so does an empty string, but only from
+ * an explicitly set variable and not from `.env`.
+ */
+function mergeVariables(
+  result: Record<string, string | null>,
+  variables: NullableMapping,
+  { lookup, lookupGiven }: EnvironmentContext,
+): void {
+  for (const [key, value] of Object.entries(variables)) {
+    const external = value === null ? lookup(key) : value === '' ? lookupGiven(key) : undefined
+    setOwn(result, key, external ?? value)
+  }
+}
+
+/** `KEY=value` is literal, including quotes. A bare `KEY` uses the stack's variable, or is omitted if unset. */
+function readLines(
+  { lookup, onPassThrough, problems }: EnvironmentContext,
+  source: SourceText,
+  result: Record<string, string | null>,
+): void {
+  let offset = 0
+  for (const raw of source.text.split('\n')) {
+    const from = offset
+    offset += raw.length + 1
+    const line = raw.replace(/\r$/, '').trimStart()
+    if (line === '' || line.startsWith('#')) continue
+    const equalsIndex = line.indexOf('=')
+    const name = equalsIndex === -1 ? line : line.slice(0, equalsIndex)
+    const place = source.place(from, from + raw.length)
+    if (name === '') {
+      problems.error(
+        'envLine',
+        [],
+        place,
+        'This line has no name before the =.',
+        'Use the format NAME=value.',
+      )
+    } else if (/[ \t]/.test(name)) {
+      problems.error(
+        'envLine',
+        [],
+        place,
+        `The name ${name.trim()} contains or ends with whitespace.`,
+        'Use NAME=value without spaces around the =.',
+      )
+    } else if (equalsIndex !== -1) {
+      setOwn(result, name, line.slice(equalsIndex + 1))
+      warnAboutQuotes(problems, [], place, line)
+      if (/=.*\s#/.test(line)) {
+        problems.warning(
+          'commentInValue',
+          [],
+          place,
+          `The comment after ${name} becomes part of its value.`,
+          'Move the comment to its own line.',
+        )
+      }
+    } else {
+      onPassThrough(name, place)
+      const external = lookup(name)
+      if (external !== undefined) setOwn(result, name, external)
+    }
+  }
+}

@@ -1,0 +1,44 @@
+// Summarizes the files without contacting a cluster: problems, names, variables, profiles and missing files.
+import type { StackCheck } from '../../../../shared/model/stack.ts'
+import type { ComposeFile } from '../composeFile.ts'
+import type { LoadedFiles } from './loadFiles.ts'
+import { textOf, textsOf } from './valueReader.ts'
+import { at, entriesOf, placeOf, type Tree } from './tree.ts'
+
+/** Uses the merged file if loading succeeded, and falls back to the individual trees. */
+export function buildStackCheck(loaded: LoadedFiles, file: ComposeFile | null, fitsSwarm: boolean): StackCheck {
+  const names = (section: string): string[] => [
+    ...new Set(loaded.trees.flatMap((tree) => entriesOf(at(tree, section)).map((entry) => entry.key))),
+  ]
+  return {
+    problems: [...loaded.problems.all],
+    services: servicesOf(loaded.trees, file),
+    networks: names('networks'),
+    volumes: names('volumes'),
+    secrets: names('secrets'),
+    configs: names('configs'),
+    profiles: profilesOf(loaded.trees),
+    variables: [...loaded.variables.list],
+    missingFiles: loaded.files.missing,
+    fitsSwarm,
+  }
+}
+
+function servicesOf(trees: readonly Tree[], file: ComposeFile | null): StackCheck['services'] {
+  const found = new Map<string, StackCheck['services'][number]>()
+  for (const entry of trees.flatMap((tree) => entriesOf(at(tree, 'services')))) {
+    const before = found.get(entry.key)
+    const image = textOf(at(entry.value, 'image')) ?? before?.image ?? ''
+    found.set(entry.key, { name: entry.key, image, place: before?.place ?? placeOf(entry.keySpan) })
+  }
+  const merged = new Map(file?.services.map((service) => [service.name, service.image]))
+  return [...found.values()].map((service) => ({ ...service, image: merged.get(service.name) ?? service.image }))
+}
+
+const profilesOf = (trees: readonly Tree[]): string[] => [
+  ...new Set(
+    trees.flatMap((tree) =>
+      entriesOf(at(tree, 'services')).flatMap(({ value }) => textsOf(at(value, 'profiles')) ?? []),
+    ),
+  ),
+]

@@ -1,0 +1,92 @@
+// Reads GET /system/df, whose response format changed in API 1.52.
+import { z } from 'zod'
+import { abortable } from '../../../shared/rpc/flowControl.ts'
+import { requestJson, type ReadRequest } from './readRequests.ts'
+import type { Engine } from './engine.ts'
+import { list, parseRecord, numberOrZero } from './fieldSchemas.ts'
+import { compareApi } from './negotiate.ts'
+import { retry } from '../jobs/waitUntil.ts'
+
+export type DiskUsageType = 'image' | 'container' | 'volume' | 'build-cache'
+
+const group = z.object({ Items: list(z.unknown()), TotalSize: numberOrZero }).nullish()
+const record = z.object({
+  ImageUsage: group,
+  ContainerUsage: group,
+  VolumeUsage: group,
+  BuildCacheUsage: group,
+  // Before API 1.52.
+  LayersSize: numberOrZero,
+  Images: list(z.unknown()),
+  Containers: list(z.unknown()),
+  Volumes: list(z.unknown()),
+  BuildCache: list(z.unknown()),
+})
+
+/** Docker measures volumes file by file, which is slow. Callers can abort earlier. */
+const SCAN_TIMEOUT_MS = 180_000
+
+export interface DockerDiskUsage {
+  /** The total size of all images, with shared layers counted once. */
+  readonly imageBytes: number
+  readonly images: readonly unknown[]
+  readonly containers: readonly unknown[]
+  readonly volumes: readonly unknown[]
+  readonly buildCache: readonly unknown[]
+}
+
+interface Scan {
+  hasStarted: boolean
+  readonly result: Promise<DockerDiskUsage>
+}
+/** Keyed by the requested object types. Docker runs one scan at a time and rejects concurrent requests. */
+const scans = new WeakMap<Engine, Map<string, Scan>>()
+
+/**
+ * Callers that arrive during a scan share the result of the next scan, because the current one may miss recent
+ * changes. Docker 20.10 scans everything, regardless of the requested types.
+ * @throws AppError see requestJson
+ */
+export function readDiskUsage(engine: Engine, types: readonly DiskUsageType[], signal: AbortSignal): Promise<DockerDiskUsage> {
+  const engineScans = scans.get(engine) ?? new Map<string, Scan>()
+  scans.set(engine, engineScans)
+  const key = types.toSorted().join()
+  const last = engineScans.get(key)
+  if (last?.hasStarted === false) return abortable(last.result, signal)
+  const start = async (): Promise<DockerDiskUsage> => {
+    await last?.result.catch(() => {})
+    scan.hasStarted = true
+    return scanWithRetry(engine, types)
+  }
+  const scan: Scan = { hasStarted: last === undefined, result: Promise.resolve().then(start) }
+  engineScans.set(key, scan)
+  const forget = (): void => void (engineScans.get(key) === scan && engineScans.delete(key))
+  scan.result.then(forget, forget)
+  return abortable(scan.result, signal)
+}
+
+/** Retries while Docker is busy with another scan, including one started by another client. */
+async function scanWithRetry(engine: Engine, types: readonly DiskUsageType[]): Promise<DockerDiskUsage> {
+  const limit = AbortSignal.timeout(SCAN_TIMEOUT_MS)
+  return retry(() => requestDiskUsage(engine, types, limit), {
+    isRetryable: (error) => /disk usage operation is already running/i.test(String(error)),
+    intervalMs: 500,
+    signal: limit,
+    attemptAfterAbort: true,
+  })
+}
+
+async function requestDiskUsage(engine: Engine, types: readonly DiskUsageType[], signal: AbortSignal): Promise<DockerDiskUsage> {
+  const supports = (api: string): boolean => compareApi(engine.apiVersion, api) >= 0
+  const query = { ...(supports('1.42') ? { type: types } : {}), ...(supports('1.52') ? { verbose: true } : {}) }
+  const about = 'disk usage'
+  const request: ReadRequest = { path: '/system/df', query, about, timeoutMs: SCAN_TIMEOUT_MS }
+  const response = parseRecord(record, await requestJson(engine, request, signal), about)
+  return {
+    imageBytes: response.ImageUsage?.TotalSize ?? response.LayersSize,
+    images: response.ImageUsage?.Items ?? response.Images,
+    containers: response.ContainerUsage?.Items ?? response.Containers,
+    volumes: response.VolumeUsage?.Items ?? response.Volumes,
+    buildCache: response.BuildCacheUsage?.Items ?? response.BuildCache,
+  }
+}

@@ -1,0 +1,77 @@
+// Field schemas shared by all Docker API records. Missing and null values are parsed as empty values.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { fastParse } from '../../../shared/util/fastParse.ts'
+import { stackLabel } from '../../../shared/access/stackScope.ts'
+
+/**
+ * Validates a Docker API response against a schema.
+ * @param about names the object in the error message, for example `service web`
+ * @throws AppError `engine.failed`, naming the field that does not match
+ */
+export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
+  const parsed = fastParse(record, raw)
+  if (parsed.success) return parsed.data
+  const issue = parsed.error.issues[0]
+  const field = issue?.path.join('.') ?? ''
+  throw new AppError(
+    'engine.failed',
+    `Docker returned an unexpected response for ${about}${field === '' ? '' : ` (${field})`}.`,
+    { cause: parsed.error, details: { field } },
+  )
+}
+
+export const text = z
+  .string()
+  .nullish()
+  .transform((value) => value ?? '')
+
+export const numberOrZero = z
+  .number()
+  .nullish()
+  .transform((value) => value ?? 0)
+
+export const flag = z
+  .boolean()
+  .nullish()
+  .transform((value) => value ?? false)
+
+export const labelMap = z
+  .record(z.string(), z.string())
+  .nullish()
+  .transform((value) => value ?? {})
+
+export const list = <S extends z.ZodType>(item: S) =>
+  z
+    .array(item)
+    .nullish()
+    .transform((value) => value ?? [])
+
+/** Go's zero time means never. */
+export const time = z
+  .string()
+  .nullish()
+  .transform((value) => (value === undefined || value === null || value.startsWith('0001-') ? null : value))
+
+export const version = z
+  .object({ Index: z.number().nullish() })
+  .nullish()
+  .transform((value) => value?.Index ?? 0)
+
+/** An enum with a fallback, because newer Docker versions may add values. */
+export const oneOf = <const T extends readonly string[]>(known: T, fallback: T[number]) =>
+  z
+    .string()
+    .nullish()
+    .transform((value): T[number] => known.find((candidate) => candidate === value) ?? fallback)
+
+export { stackLabel }
+export const stackOf = (labels: Readonly<Record<string, string>>): string | null => {
+  const name = labels[stackLabel]
+  return name === undefined || name === '' ? null : name
+}
+
+const anyList = list(z.unknown())
+
+/** Docker may return null for an empty list. @throws AppError `engine.failed` */
+export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

@@ -1,0 +1,74 @@
+// Starts a script over an SSH channel.
+import { AppError } from '../../../shared/errors.ts'
+import type { Channel } from '../ssh/hopClient.ts'
+import { isRefused, type SshLink } from '../docker/sshLink.ts'
+import { formatCommandLine, type ShellCommand } from './shellCommand.ts'
+import type { RunningCommand } from './createShell.ts'
+
+/**
+ * @param name the user and host for error messages
+ * @param silence aborts when the host stops responding. The command fails locally right away and is stopped on
+ * the host once the connection recovers.
+ * @param release called when the session is free again or could not be opened
+ * @throws AppError link.lost, or the signal's reason
+ */
+export async function startSshCommand(
+  ssh: SshLink,
+  name: string,
+  command: ShellCommand,
+  signal: AbortSignal,
+  silence: AbortSignal,
+  release: () => void,
+): Promise<RunningCommand> {
+  let channel: Channel
+  try {
+    channel = await ssh.exec(formatCommandLine(command), AbortSignal.any([signal, silence]))
+  } catch (cause) {
+    release()
+    if (signal.aborted) throw cause
+    const reason = isRefused(cause) ? 'the SSH server does not allow more sessions' : 'the connection was lost'
+    throw new AppError('link.lost', `Could not start a command on ${name}: ${reason}.`, { cause })
+  }
+  let hasExited = false
+  const status = new Promise<number | null>((resolve) => {
+    channel.on('exit', (code: number | null) => {
+      hasExited = true
+      resolve(code)
+    })
+  })
+  channel.on('error', () => {}) // Failures are reported through `ended`
+  channel.stderr.on('error', () => {})
+  const ended = new Promise<number | null>((resolve, reject) => {
+    const onLost = (): void => {
+      release()
+      reject(new AppError('link.lost', `The connection to ${name} was lost while a command was running.`))
+    }
+    silence.addEventListener('abort', onLost, { once: true })
+    // 'close' repeats the exit code. A command that fails immediately emits 'exit' before we can listen.
+    channel.on('close', (code?: number | null) => {
+      silence.removeEventListener('abort', onLost)
+      hasExited = true
+      if (code === undefined) return onLost()
+      release()
+      resolve(code)
+    })
+  })
+  return {
+    stdin: channel,
+    stdout: channel,
+    stderr: channel.stderr,
+    status,
+    ended,
+    kill: () => {
+      // Commands with a watchdog stop when stdin closes. OpenSSH 7.9+ forwards signals while stdin is open.
+      if (!hasExited && !command.hasWatchdog) channel.signal('TERM')
+      channel.close()
+      // Unread data would keep the channel and its session open. An abandoned reader leaves a 'readable'
+      // listener behind, which prevents the stream from flowing.
+      for (const output of [channel, channel.stderr]) {
+        output.removeAllListeners('readable')
+        output.on('data', () => {})
+      }
+    },
+  }
+}

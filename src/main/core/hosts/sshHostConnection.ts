@@ -1,0 +1,313 @@
+// Manages the scripts, terminals and Docker engine that share one open SSH connection.
+import type { Duplex } from 'node:stream'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { runAttempt } from '../docker/attempt.ts'
+import { hopName } from '../endpoints/endpoint.ts'
+import type { Engine } from '../docker/engine.ts'
+import { startHeartbeat } from '../docker/heartbeat.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import { connectEngineOverSsh } from '../docker/engineOverSsh.ts'
+import type { SshLink } from '../docker/sshLink.ts'
+import type { ShellCommand } from './shellCommand.ts'
+import type { RunningCommand } from './createShell.ts'
+import { Semaphore } from '../jobs/semaphore.ts'
+import { startPeriodicJob } from '../jobs/periodicJob.ts'
+import { startSshCommand } from './sshCommand.ts'
+import { openSshTerminal } from './sshTerminal.ts'
+import { CachedEngine } from './cachedEngine.ts'
+import type { HostTerminal } from './host.ts'
+
+/**
+ * sshd allows 10 sessions per connection (MaxSessions): 5 for scripts, 1 for a long-running script, 3 for
+ * Docker's dial-stdio and 1 for its ping.
+ */
+const MAX_SCRIPTS = 5
+const MAX_LONG_RUNNING_SCRIPTS = 1
+const MAX_DIAL_STDIO_SESSIONS = 3
+/** The shorter idle timeout that applies after a long-running script exits. */
+const SHORT_IDLE_TIMEOUT_MS = 60_000
+/** Lower limits for when the cluster connection shares this SSH connection and uses the other sessions. */
+const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
+/** Terminals use script slots but must leave this many free. */
+const RESERVED_SCRIPT_SLOTS = 2
+/** How long builds, pulls and uploads survive while the host is not responding. */
+const TRANSFER_GRACE_MS = 60_000
+const POLL_INTERVAL_MS = 500
+
+/**
+ * When the host stops responding, the next caller opens a new connection. Terminals and forwarded ports cannot
+ * be moved, so they stay on this connection until TCP times out, as they would with the ssh command.
+ */
+export class SshHostConnection {
+  readonly #ssh: SshLink
+  readonly #endpoint: SshEndpoint
+  readonly #slots: Semaphore
+  readonly #maxTerminals: number
+  readonly #longRunningSlots = new Semaphore(MAX_LONG_RUNNING_SCRIPTS)
+  readonly #engine: CachedEngine
+  readonly #onDrain: () => void
+  readonly #idleMs: number
+  readonly #log: LinkDeps['log']
+  readonly #onResume: LinkDeps['onResume']
+  readonly #stopIdleCheck: () => void
+  #stopHeartbeat = (): void => {}
+  /** Aborts when the host stops responding. */
+  readonly #silence = new AbortController()
+  /** The streams of terminals and forwarded ports. */
+  readonly #streams = new Set<Duplex>()
+  /** Resolves when the connection closes. */
+  readonly ended: Promise<void>
+  #resolveEnded = (): void => {}
+  #isDraining = false
+  #isClosed = false
+  /** The number of running or queued scripts and pending engine requests. */
+  #busy = 0
+  #usedAt = performance.now()
+  #currentIdleTimeoutMs: number
+  #terminals = 0
+
+  /**
+   * @param onDrain called once, when the connection stops accepting new work
+   * @param idleMs how long the connection stays open after its last use
+   */
+  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onDrain: () => void, idleMs: number) {
+    this.#ssh = ssh
+    this.#endpoint = endpoint
+    this.#onDrain = onDrain
+    // Stay connected if the login needed a one-time code, so that the user is not prompted again.
+    this.#idleMs = ssh.requiresPrompt ? Number.POSITIVE_INFINITY : idleMs
+    this.#log = deps.log
+    this.#onResume = deps.onResume
+    this.#currentIdleTimeoutMs = this.#idleMs
+    const limits = ssh.competesForSessions ? sharedSessionLimits : { scripts: MAX_SCRIPTS, dialStdio: MAX_DIAL_STDIO_SESSIONS }
+    this.#slots = new Semaphore(limits.scripts)
+    this.#maxTerminals = limits.scripts - RESERVED_SCRIPT_SLOTS
+    this.ended = new Promise((resolve) => {
+      this.#resolveEnded = resolve
+    })
+    this.#engine = new CachedEngine((signal) =>
+      runAttempt(
+        `Looking for Docker on ${endpoint.host}`,
+        { signal, onStep: () => {}, ask: null },
+        (attempt) => connectEngineOverSsh(ssh, endpoint, deps, attempt, limits.dialStdio),
+      ),
+    )
+    this.#stopIdleCheck = this.#startCheck(Math.min(idleMs, 60_000), () => {
+      if (this.#isIdle()) this.#end(false)
+    })
+    ssh.onLost(() => {
+      this.#log('info', 'connection to host lost', { to: hopName(endpoint) })
+      this.#end(true)
+    })
+    this.#startHeartbeat()
+  }
+
+  /** @throws AppError link.lost, or the signal's reason */
+  async start(command: ShellCommand, signal: AbortSignal, longRunning = false): Promise<RunningCommand> {
+    const done = this.#use()
+    try {
+      const release = await (longRunning ? this.#longRunningSlots : this.#slots).acquire(signal)
+      return await startSshCommand(
+        this.#ssh,
+        hopName(this.#endpoint),
+        command,
+        signal,
+        this.#silence.signal,
+        () => {
+          release()
+          done()
+          // Nobody is viewing metrics anymore, so avoid keeping a connection to every node open.
+          if (longRunning && Number.isFinite(this.#idleMs))
+            this.#currentIdleTimeoutMs = Math.min(this.#idleMs, SHORT_IDLE_TIMEOUT_MS)
+        },
+      )
+    } catch (error) {
+      done()
+      throw error
+    }
+  }
+
+  /** @throws AppError terminal.tooMany, link.lost, or the signal's reason */
+  async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+    const name = hopName(this.#endpoint)
+    if (this.#terminals >= this.#maxTerminals)
+      throw new AppError(
+        'terminal.tooMany',
+        `${formatShells(this.#maxTerminals)} open on ${name}: its SSH server allows a limited number of sessions.`,
+      )
+    this.#terminals += 1
+    const done = this.#use()
+    let release = (): void => {}
+    const end = (): void => {
+      this.#terminals -= 1
+      release()
+      done()
+    }
+    try {
+      const until = this.#untilSilent(signal)
+      release = await this.#slots.acquire(until)
+      const terminal = await openSshTerminal(this.#ssh, name, argv, size, until, end)
+      this.#trackStream(terminal.stream)
+      return terminal
+    } catch (error) {
+      end()
+      throw error
+    }
+  }
+
+  /** @throws AppError port.closed, or the signal's reason */
+  async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
+    const done = this.#use()
+    try {
+      const channel = await this.#ssh.forward(address, port, this.#untilSilent(signal))
+      channel.once('close', done)
+      this.#trackStream(channel)
+      return channel
+    } catch (cause) {
+      done()
+      if (signal.aborted) throw cause
+      throw new AppError(
+        'port.closed',
+        `Nothing is listening on port ${port}, or the SSH server does not allow port forwarding.`,
+        {
+          cause,
+        },
+      )
+    }
+  }
+
+  /** Returns the engine after checking that it responds. @throws AppError docker.* */
+  async engine(signal: AbortSignal): Promise<Engine> {
+    const done = this.#use()
+    try {
+      return await this.#engine.get(this.#untilSilent(signal))
+    } finally {
+      done()
+    }
+  }
+
+  /** Keeps the connection in use until the returned function is called. */
+  async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
+    const done = this.#use()
+    try {
+      const stop = await this.#ssh.listen(port, onConnection)
+      return () => {
+        stop()
+        done()
+      }
+    } catch (error) {
+      done()
+      throw error
+    }
+  }
+
+  /** Stops accepting new work and closes the connection once it is no longer in use. */
+  drain(): void {
+    if (this.#isDraining) return
+    this.#isDraining = true
+    this.#onDrain()
+    void this.#engine.drain()
+    const stop = this.#startCheck(POLL_INTERVAL_MS, () => {
+      if (!this.#isClosed && this.#isInUse()) return
+      stop()
+      this.#end(false)
+    })
+  }
+
+  close(): void {
+    this.#end(false)
+  }
+
+  #startCheck(intervalMs: number, run: () => void): () => void {
+    return startPeriodicJob({
+      intervalMs,
+      log: this.#log,
+      failureMessage: 'An SSH connection check failed',
+      run,
+    })
+  }
+
+  #startHeartbeat(): void {
+    this.#stopHeartbeat = startHeartbeat(
+      { ping: (stop) => this.#ssh.ping(stop), bytesRead: () => this.#ssh.bytesRead },
+      () => {},
+      () => this.#handleUnresponsive(),
+      { onResume: this.#onResume },
+    )
+  }
+
+  #handleUnresponsive(): void {
+    if (this.#isClosed) return
+    this.#log('info', 'host is not responding', { to: hopName(this.#endpoint) })
+    this.drain()
+    this.#silence.abort(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
+    this.#setSilent(true)
+    // Give pending requests a tick to fail before checking whether the connection is still in use.
+    setImmediate(() => this.#isInUse() || this.#end(true))
+    const since = performance.now()
+    const bytesBefore = this.#ssh.bytesRead
+    const stop = this.#startCheck(POLL_INTERVAL_MS, () => {
+      const hasRecovered = this.#ssh.bytesRead !== bytesBefore
+      if (!hasRecovered && !this.#isClosed) {
+        if (performance.now() - since > TRANSFER_GRACE_MS)
+          this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
+        return
+      }
+      stop()
+      if (this.#isClosed) return
+      this.#setSilent(false)
+      this.#startHeartbeat()
+    })
+  }
+
+  #setSilent(isSilent: boolean): void {
+    this.#engine.setSilent(isSilent)
+    for (const stream of this.#streams) stream.emit('silent', isSilent)
+  }
+
+  #trackStream(stream: Duplex): void {
+    this.#streams.add(stream)
+    stream.once('close', () => this.#streams.delete(stream))
+  }
+
+  #untilSilent(signal: AbortSignal): AbortSignal {
+    return AbortSignal.any([signal, this.#silence.signal])
+  }
+
+  #use(): () => void {
+    this.#busy += 1
+    this.#currentIdleTimeoutMs = this.#idleMs
+    let isDone = false
+    return () => {
+      if (isDone) return
+      isDone = true
+      this.#busy -= 1
+      this.#usedAt = performance.now()
+    }
+  }
+
+  #isInUse(): boolean {
+    return this.#busy > 0 || this.#engine.inUse
+  }
+
+  #isIdle(): boolean {
+    if (this.#isInUse()) this.#usedAt = performance.now()
+    return performance.now() - this.#usedAt >= this.#currentIdleTimeoutMs
+  }
+
+  #end(abrupt: boolean): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#stopHeartbeat()
+    this.#stopIdleCheck()
+    this.drain()
+    this.#resolveEnded()
+    this.#engine.close(new AppError('link.lost', 'The connection to the host was closed.'))
+    if (abrupt) this.#ssh.destroy()
+    else this.#ssh.close()
+  }
+}
+
+const formatShells = (count: number): string => (count === 1 ? '1 shell is' : `${count} shells are`)

@@ -1,0 +1,138 @@
+// Resolves a log target to its services, their tasks, and the nodes that run them.
+import type { LogQuery } from '../../../shared/contract/logs.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { listNodes } from '../state/read/nodes.ts'
+import { parseList, stackLabel } from '../docker/fieldSchemas.ts'
+import { normalizeService } from '../state/records/serviceRecord.ts'
+import { normalizeTask } from '../state/records/taskRecord.ts'
+import { inspectService } from '../state/read/services.ts'
+import { listTasksOf } from '../state/read/tasksByService.ts'
+import { driverOfService, driverOfTask, type LogDriver } from './logDrivers.ts'
+
+export interface LogService extends Pick<Service, 'id' | 'name' | 'mode' | 'stack'> {
+  /** Null if the service uses the default driver. */
+  readonly driver: LogDriver | null
+}
+
+export type LogTarget =
+  | { readonly kind: 'services'; readonly ids: readonly string[] }
+  | { readonly kind: 'stack'; readonly name: string }
+  | { readonly kind: 'node'; readonly id: string }
+  | { readonly kind: 'task'; readonly id: string; readonly service: LogService }
+
+export interface LogContext {
+  readonly services: readonly LogService[]
+  /** Only tasks that had a container. Other tasks have no logs. */
+  readonly tasks: readonly Task[]
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  /**
+   * Direct connections by node ID. Reading through a manager takes three times as long, and fails for a node that was
+   * recently disconnected.
+   */
+  readonly nodeEngines?: ReadonlyMap<string, Engine>
+  /** Reconnects to the node, if the log target is a node. */
+  readonly getTargetEngine?: ((signal: AbortSignal) => Promise<Engine>) | null
+}
+
+/** Null if the task's logs are read through the manager. */
+export const findNodeEngine = ({ nodeEngines }: LogContext, { nodeId }: Task): Engine | null =>
+  (nodeId === null ? null : nodeEngines?.get(nodeId)) ?? null
+
+/** Resolves names and ids. @throws AppError `engine.notFound` */
+export async function findTarget(
+  engine: Engine,
+  target: LogQuery['target'],
+  signal: AbortSignal,
+): Promise<LogTarget> {
+  if (target.kind === 'stack') return { kind: 'stack', name: target.id }
+  if (target.kind === 'node') return { kind: 'node', id: target.id }
+  if (target.kind === 'task') {
+    const raw = await inspectTask(engine, target.id, signal)
+    const task = normalizeTask(raw, unnamed)
+    if (task === null)
+      throw new AppError('engine.notFound', `Task ${target.id} does not belong to a service.`)
+    const service = toLogService(await inspectService(engine, task.serviceId, signal))
+    return { kind: 'task', id: task.id, service: { ...service, driver: driverOfTask(raw) } }
+  }
+  const wanted = target.kind === 'services' ? target.ids : [target.id]
+  const services = await Promise.all(wanted.map((each) => inspectService(engine, each, signal)))
+  return { kind: 'services', ids: [...new Set(services.map((raw) => normalizeService(raw).id))] }
+}
+
+/** @throws AppError `engine.notFound` if the whole target has been removed */
+export async function readLogContext(engine: Engine, target: LogTarget, signal: AbortSignal): Promise<LogContext> {
+  const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
+  if (target.kind === 'task') {
+    const task = normalizeTask(await inspectTask(engine, target.id, signal), {
+      service: () => target.service,
+      nodeName: (id) => nodes.get(id)?.hostname,
+    })
+    return { services: [target.service], tasks: task === null ? [] : [task].filter(hasOutput), nodes }
+  }
+  const services = await listTargetServices(engine, target, signal)
+  // An idle node is a valid target, because it may receive tasks later.
+  if (target.kind === 'node' && nodes.has(target.id)) {
+    const tasks =
+      services.length === 0 ? new Map<string, Task[]>() : await listTasksOf(engine, services, nodes, signal)
+    const nodeTasks = [...tasks.values()].flat().filter((task) => task.nodeId === target.id && hasOutput(task))
+    return { services, tasks: nodeTasks, nodes }
+  }
+  if (services.length === 0) throw new AppError('engine.notFound', `${describeRemovedTarget(target)}.`)
+  const tasks = await listTasksOf(engine, services, nodes, signal)
+  return { services, tasks: [...tasks.values()].flat().filter(hasOutput), nodes }
+}
+
+async function listTargetServices(
+  engine: Engine,
+  target: Exclude<LogTarget, { readonly kind: 'task' }>,
+  signal: AbortSignal,
+): Promise<LogService[]> {
+  const ids =
+    target.kind === 'stack'
+      ? []
+      : target.kind === 'node'
+        ? await listServiceIdsOnNode(engine, target.id, signal)
+        : target.ids
+  if (target.kind === 'node' && ids.length === 0) return []
+  const filters: Record<string, string[]> =
+    target.kind === 'stack' ? { label: [`${stackLabel}=${target.name}`] } : { id: [...ids] }
+  const request = { path: '/services', query: { filters }, about: 'the services' }
+  return parseList(await requestJson(engine, request, signal), 'the services').map(toLogService)
+}
+
+async function listServiceIdsOnNode(engine: Engine, node: string, signal: AbortSignal): Promise<string[]> {
+  const request = { path: '/tasks', query: { filters: { node: [node] } }, about: 'the tasks' }
+  const tasks = parseList(await requestJson(engine, request, signal), 'the tasks')
+  return [...new Set(tasks.flatMap((raw) => normalizeTask(raw, unnamed)?.serviceId ?? []))]
+}
+
+function toLogService(raw: unknown): LogService {
+  const { id, name, mode, stack } = normalizeService(raw)
+  return { id, name, mode, stack, driver: driverOfService(raw) }
+}
+
+const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
+  requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: `task ${id}` }, signal)
+
+const unnamed = { service: () => undefined, nodeName: () => undefined }
+
+const hasOutput = (task: Task): boolean => task.containerId !== null
+
+export function describeRemovedTarget(target: LogTarget): string {
+  if (target.kind === 'stack') return `Stack ${target.name} has no services`
+  if (target.kind === 'task') return 'The task was removed'
+  if (target.kind === 'node') return 'The node was removed'
+  return target.ids.length === 1 ? 'The service was removed' : 'The services were removed'
+}
+
+export const nodeName = (context: LogContext, id: string | null): string =>
+  (id === null ? '' : context.nodes.get(id)?.hostname) || 'A node'
+
+/** Whether the task's logs can be read right now. */
+export const isReachable = (context: LogContext, task: Task): boolean =>
+  findNodeEngine(context, task) !== null || (task.nodeId !== null && context.nodes.get(task.nodeId)?.state === 'ready')

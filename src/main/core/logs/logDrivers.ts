@@ -1,0 +1,103 @@
+// Detects log drivers whose logs Docker cannot read back, and suggests a fix.
+import { z } from 'zod'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { Engine } from '../docker/engine.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import type { LogContext } from './logContext.ts'
+
+export interface LogDriver {
+  readonly name: string
+  readonly options: Readonly<Record<string, string>>
+}
+
+export interface LogDriverProblem {
+  /** Explains the problem and the fix. */
+  readonly text: string
+  /** The docker command that applies the fix. */
+  readonly command: string
+}
+
+const driverRecord = z
+  .object({ Name: z.string(), Options: z.record(z.string(), z.string()).nullish() })
+  .nullish()
+  .transform((driver): LogDriver | null =>
+    driver === null || driver === undefined || driver.Name === ''
+      ? null
+      : { name: driver.Name, options: driver.Options ?? {} },
+  )
+const serviceRecord = z.object({ Spec: z.object({ TaskTemplate: z.object({ LogDriver: driverRecord }) }) })
+const taskRecord = z.object({ Spec: z.object({ LogDriver: driverRecord }) })
+const swarmRecord = z.object({ Spec: z.object({ TaskDefaults: z.object({ LogDriver: driverRecord }) }) })
+const infoRecord = z.object({ LoggingDriver: z.string(), Swarm: z.object({ NodeID: z.string() }) })
+
+/** Null if the service uses the default driver. @param raw the service as Docker returns it */
+export const driverOfService = (raw: unknown): LogDriver | null =>
+  serviceRecord.safeParse(raw).data?.Spec.TaskTemplate.LogDriver ?? null
+export const driverOfTask = (raw: unknown): LogDriver | null =>
+  taskRecord.safeParse(raw).data?.Spec.LogDriver ?? null
+
+/**
+ * Returns the swarm's default driver, or else that of the connected engine. Returns null if the tasks run on other nodes,
+ * because a manager does not know their defaults. GET /swarm, GET /info.
+ */
+export async function getDefaultDriver(
+  engine: Engine,
+  context: LogContext,
+  signal: AbortSignal,
+): Promise<LogDriver | null> {
+  const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const swarmDefault = swarmRecord.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
+  if (swarmDefault !== null) return swarmDefault
+  const info = infoRecord.safeParse(
+    await requestJson(engine, { path: '/info', about: 'system information' }, signal),
+  ).data
+  const runsOnConnectedNode = context.tasks.length > 0 && context.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
+  return info !== undefined && runsOnConnectedNode ? { name: info.LoggingDriver, options: {} } : null
+}
+
+/** These drivers support reading. For all others, Docker 20.10 and later keeps a local cache (dual logging). */
+const READABLE_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
+const supportsDualLogging = (version: string): boolean => {
+  const [major = 0, minor = 0] = version.split('.').map(Number)
+  return major > 20 || (major === 20 && minor >= 10)
+}
+
+/** Returns null if the logs are readable. @param nodes the nodes that run the service's tasks */
+export function findLogDriverProblem(
+  { name, options }: LogDriver,
+  service: { readonly name: string; readonly stack: string | null },
+  nodes: readonly Pick<SwarmNode, 'hostname' | 'engineVersion'>[],
+): LogDriverProblem | null {
+  const update = ['docker', 'service', 'update']
+  const stackHint =
+    service.stack === null
+      ? ''
+      : ` Change it in the Compose file of stack ${service.stack} too, or the next deploy undoes it.`
+  const switchDriver = shellLine([...update, '--log-driver', 'json-file', service.name])
+  if (name === 'none') {
+    return {
+      text: `The log driver of ${service.name} is none, so Docker keeps no logs. Switch to json-file to read them here; this restarts the tasks.${stackHint}`,
+      command: switchDriver,
+    }
+  }
+  if (READABLE_DRIVERS.has(name)) return null
+  if (/^(?:1|t|true)$/i.test(options['cache-disabled'] ?? '')) {
+    const remaining = Object.entries(options).filter(([key]) => key !== 'cache-disabled')
+    const flags = remaining.flatMap(([key, value]) => [
+      '--log-opt',
+      // Secrets are masked. The user must fill them in.
+      `${key}=${/token|password|secret|key/i.test(key) ? '…' : value}`,
+    ])
+    return {
+      text: `Docker sends the logs of ${service.name} to ${name} and keeps no copy, because of the log option cache-disabled. Remove that option to read them here too; this restarts the tasks.${stackHint}`,
+      command: shellLine([...update, '--log-driver', name, ...flags, service.name]),
+    }
+  }
+  const old = nodes.find((node) => node.engineVersion !== '' && !supportsDualLogging(node.engineVersion))
+  if (old === undefined) return null
+  return {
+    text: `Docker sends the logs of ${service.name} to ${name}, and version ${old.engineVersion} on ${old.hostname} keeps no copy. Update Docker there to 20.10 or later, or switch to json-file to read them here; this restarts the tasks.${stackHint}`,
+    command: switchDriver,
+  }
+}

@@ -1,0 +1,441 @@
+// Follows live logs with one Docker log stream per service. The streams alone are unreliable: they never end for a
+// finished task, go silent after a node disconnects, and can miss the last lines of a short-lived task. The follower
+// therefore also polls the tasks, and reopens a stream or rereads a task when it detects a gap.
+import { AppError } from '../../../shared/errors.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { Semaphore } from '../jobs/semaphore.ts'
+import { hasEnded } from '../state/taskPhase.ts'
+import { ReorderBuffer } from './reorderBuffer.ts'
+import { toSortKey, type Line } from './lines.ts'
+import { getLogSource, openLog, toUnixSeconds, type LogRequest } from './openLog.ts'
+import { describeReadFailure, type LogEvent } from './readHistory.ts'
+import { describeRemovedTarget, isReachable, nodeName, findNodeEngine, readLogContext, type LogTarget, type LogContext } from './logContext.ts'
+import type { SeenLines } from './seenLines.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+const TASK_POLL_INTERVAL_MS = 2_000
+const SILENCE_THRESHOLD_MS = 30_000
+/** Node clocks differ, so a reopened stream starts this much earlier and duplicates are dropped. */
+const CLOCK_SKEW_MS = 5_000
+/**
+ * Docker finds the last n lines quickly, but scans the whole file to find a timestamp. After a short gap, this tail limit
+ * saves it from reading gigabytes.
+ */
+const RECENT_TAIL_LINES = 20_000
+/** A task is assumed to write at most RECENT_TAIL_LINES in this time. */
+const RECENT_GAP_MS = 10_000
+/** The longest time that Swarm reports a disconnected node as ready. */
+const NODE_DOWN_DELAY_MS = 60_000
+/** If there are too few sockets for one stream per service, each service is polled at this interval instead. */
+const LOG_POLL_INTERVAL_MS = 1_000
+/** The number of lines per task that a poll requests first. Larger tails are slower for the node. */
+const POLL_TAIL_LINES = 1_000
+
+export type EngineProvider = (signal: AbortSignal) => Promise<Engine>
+
+/** The log stream of one service, task or container. */
+interface FollowedStream extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
+  /** The time of the newest line, or the start time before any line arrives, in epoch milliseconds. */
+  newest: number
+  /** When the stream was last known to be up to date, in epoch milliseconds on the local clock. */
+  completeAt: number
+  reopenFrom: number | null
+  attempt: AbortController
+}
+
+export class LogFollower {
+  readonly #getEngine: EngineProvider
+  /** Set if the target is a node whose containers are followed directly on its engine. */
+  readonly #getNodeEngine: EngineProvider | null
+  readonly #target: LogTarget
+  readonly #seen: SeenLines
+  readonly #buffer = new ReorderBuffer()
+  readonly #pendingEvents: Exclude<LogEvent, readonly Line[]>[] = []
+  readonly #from: number
+  readonly #initialTasks: readonly Task[]
+  readonly #streams = new Map<string, FollowedStream>()
+  readonly #pendingWork = new Set<Promise<void>>()
+  /** Service names by ID. */
+  readonly #names = new Map<string, string>()
+  /** The last reported state by task ID: true if the task has stopped. */
+  readonly #reportedTasks = new Map<string, boolean>()
+  /** Tasks whose output was complete when last read. */
+  readonly #finished: Set<string>
+  /** For each unreachable node, the start of the gap in its logs, in epoch milliseconds. */
+  readonly #unreachableSince = new Map<string, number>()
+  readonly #lastLineAt = new Map<string, number>()
+  /** Limits concurrent requests when services are polled. */
+  #slots: Semaphore | null = null
+  #isDone = false
+  #lastError = ''
+
+  /** @param from the start time, in epoch milliseconds on the manager's clock */
+  constructor(
+    getEngine: EngineProvider,
+    target: LogTarget,
+    seen: SeenLines,
+    context: LogContext,
+    from: number,
+    getNodeEngine: EngineProvider | null = null,
+  ) {
+    this.#getEngine = getEngine
+    this.#getNodeEngine = getNodeEngine
+    this.#target = target
+    this.#seen = seen
+    this.#from = from
+    this.#initialTasks = context.tasks
+    this.#finished = new Set(context.tasks.filter((task) => hasEnded(task.phase)).map((task) => task.id))
+    for (const task of context.tasks) {
+      this.#reportedTasks.set(task.id, hasEnded(task.phase))
+      if (task.nodeId !== null && !isReachable(context, task)) this.#unreachableSince.set(task.nodeId, from - NODE_DOWN_DELAY_MS)
+    }
+    for (const { id, name } of context.services) this.#names.set(id, name)
+  }
+
+  /** Ends when the target task finishes, the target is removed, or the signal aborts. */
+  async *events(signal: AbortSignal): AsyncGenerator<LogEvent, void, undefined> {
+    const stop = new AbortController()
+    const inner = AbortSignal.any([signal, stop.signal])
+    if (this.#target.kind === 'task') this.#startStream({ kind: 'task', id: this.#target.id }, inner)
+    else if (this.#getNodeEngine !== null) this.#syncContainers(this.#initialTasks, inner)
+    else for (const id of this.#names.keys()) this.#startStream({ kind: 'service', id }, inner)
+    this.#track(this.#pollTasks(inner))
+    try {
+      while (!signal.aborted) {
+        for (let event = this.#pendingEvents.shift(); event !== undefined; event = this.#pendingEvents.shift()) yield event
+        const lines = await this.#buffer.take(inner)
+        if (lines === null) break
+        if (lines.length > 0) yield lines
+      }
+      yield* this.#pendingEvents.splice(0)
+    } finally {
+      stop.abort()
+      this.#abortStreams()
+      await Promise.all(this.#pendingWork)
+    }
+  }
+
+  #track(work: Promise<void>): void {
+    const settled = work.catch(() => undefined).then(() => void this.#pendingWork.delete(settled))
+    this.#pendingWork.add(settled)
+  }
+
+  #startStream(source: Pick<FollowedStream, 'kind' | 'id' | 'writer'>, signal: AbortSignal): void {
+    const stream: FollowedStream = {
+      ...source,
+      newest: this.#from,
+      completeAt: Date.now(),
+      reopenFrom: null,
+      attempt: new AbortController(),
+    }
+    this.#streams.set(source.id, stream)
+    this.#track(this.#followStream(stream, signal))
+  }
+
+  /** Copies lines from Docker into the reorder buffer, and reopens the stream whenever it ends. */
+  async #followStream(stream: FollowedStream, signal: AbortSignal): Promise<void> {
+    const isWanted = (): boolean => !signal.aborted && !this.#isDone && this.#streams.has(stream.id)
+    let wait = 500
+    while (isWanted()) {
+      const attempt = new AbortController()
+      stream.attempt = attempt
+      const from = stream.reopenFrom ?? stream.newest
+      stream.reopenFrom = null
+      const startedAt = Date.now()
+      try {
+        const engine = await (this.#getNodeEngine ?? this.#getEngine)(signal)
+        const attemptSignal = AbortSignal.any([signal, attempt.signal])
+        const limit = maxStreams(engine)
+        if (this.#streams.size <= limit) await this.#readStream(engine, stream, from, true, attemptSignal)
+        else {
+          this.#slots ??= new Semaphore(limit)
+          const release = await this.#slots.acquire(attemptSignal)
+          await this.#readStream(engine, stream, from, false, attemptSignal).finally(release)
+          stream.completeAt = startedAt
+          await pause(LOG_POLL_INTERVAL_MS, signal)
+          continue
+        }
+      } catch (error) {
+        if (!isWanted()) break
+        if (attempt.signal.aborted) continue
+        if (isGone(error)) {
+          this.#streams.delete(stream.id)
+          if (this.#streams.size === 0 && this.#getNodeEngine === null) this.#endAsRemoved()
+          break
+        }
+        this.#reportError(error)
+      }
+      wait = Date.now() - startedAt > 5_000 ? 500 : Math.min(10_000, wait * 2)
+      await pause(wait, signal)
+    }
+    if (this.#isDone) this.#buffer.close()
+  }
+
+  async #readStream(
+    engine: Engine,
+    stream: FollowedStream,
+    from: number,
+    follow: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { kind, id, writer } = stream
+    const since = toUnixSeconds(from - CLOCK_SKEW_MS)
+    // True on the first open and after a short gap.
+    const isRecent = stream.newest - from < RECENT_GAP_MS && Date.now() - stream.completeAt < RECENT_GAP_MS
+    const request = {
+      kind,
+      id,
+      follow,
+      since,
+      silence: follow ? null : SILENCE_THRESHOLD_MS,
+      ...(writer && { writer }),
+    }
+    const shortTail = isRecent && !follow ? await readShortTail(engine, { ...request, tail: POLL_TAIL_LINES }, signal) : null
+    const tail = isRecent ? RECENT_TAIL_LINES : 'all'
+    const batches = shortTail === null ? (await openLog(engine, { ...request, tail }, signal)).batches : [shortTail]
+    this.#lastError = ''
+    await this.#put(batches, stream, signal)
+  }
+
+  async #put(
+    batches: AsyncIterable<readonly Line[]> | Iterable<readonly Line[]>,
+    stream: FollowedStream | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const isNew = this.#seen.createFilter()
+    for await (const batch of batches) {
+      if (stream !== undefined) stream.completeAt = Date.now()
+      for (const line of batch) {
+        this.#lastLineAt.set(line.taskId, Date.now())
+        if (!isNew(line)) continue
+        if (stream !== undefined) stream.newest = Math.max(stream.newest, Date.parse(line.at))
+        await this.#buffer.put(line, signal)
+      }
+    }
+  }
+
+  /** Polls tasks and nodes to fill the gaps that the streams leave. */
+  async #pollTasks(signal: AbortSignal): Promise<void> {
+    let checkedAt = Date.now()
+    while (!signal.aborted && !this.#isDone) {
+      await pause(TASK_POLL_INTERVAL_MS, signal)
+      if (signal.aborted) return
+      try {
+        const engine = await this.#getEngine(signal)
+        const nodeEngine = (await this.#getNodeEngine?.(signal).catch(() => null)) ?? null
+        const engines = nodeEngine !== null && this.#target.kind === 'node' ? [[this.#target.id, nodeEngine] as const] : []
+        const context = { ...(await readLogContext(engine, this.#target, signal)), own: new Map(engines) }
+        this.#syncServices(context, maxStreams(nodeEngine ?? engine), signal)
+        if (this.#getNodeEngine !== null) this.#syncContainers(context.tasks, signal)
+        this.#checkNodes(context)
+        this.#reportTaskChanges(context)
+        await this.#drainStoppedTasks(engine, context, signal)
+        if (Date.now() - checkedAt >= SILENCE_THRESHOLD_MS) {
+          checkedAt = Date.now()
+          await this.#checkSilentTasks(engine, context, signal)
+        }
+      } catch (error) {
+        if (signal.aborted) return
+        if (isGone(error)) this.#endAsRemoved()
+      }
+    }
+  }
+
+  /** Services can be added to or removed from the target. */
+  #syncServices(context: LogContext, maxStreams: number, signal: AbortSignal): void {
+    if (this.#target.kind === 'task') return
+    const currentIds = new Set(context.services.map((service) => service.id))
+    for (const [id, name] of this.#names) {
+      if (currentIds.has(id)) continue
+      this.#names.delete(id)
+      this.#streams.get(id)?.attempt.abort()
+      this.#streams.delete(id)
+      this.#emit(this.#target.kind === 'node' ? `${name} left this node` : `${name} was removed`)
+    }
+    const before = this.#streams.size
+    for (const { id, name } of context.services) {
+      if (this.#names.has(id)) continue
+      this.#names.set(id, name)
+      if (this.#getNodeEngine === null) this.#startStream({ kind: 'service', id }, signal)
+    }
+    // There are now too many streams, so switch to polling.
+    if (before <= maxStreams && this.#streams.size > maxStreams) this.#abortStreams()
+  }
+
+  /** `#drainStoppedTasks` reads the remaining lines of a stopped container. */
+  #syncContainers(tasks: readonly Task[], signal: AbortSignal): void {
+    const alive = tasks.filter((task) => !hasEnded(task.phase)).map((task) => getLogSource(task, true))
+    for (const { id, attempt } of this.#streams.values()) {
+      if (alive.some((each) => each.id === id)) continue
+      this.#streams.delete(id)
+      attempt.abort()
+    }
+    for (const each of alive) if (!this.#streams.has(each.id)) this.#startStream(each, signal)
+  }
+
+  #checkNodes(context: LogContext): void {
+    const involved = new Set(context.tasks.filter((task) => !hasEnded(task.phase)).map((task) => task.nodeId))
+    for (const [id, node] of context.nodes) {
+      const since = this.#unreachableSince.get(id)
+      if (node.state !== 'ready' && since === undefined && involved.has(id)) {
+        const newest = Math.max(...[...this.#streams.values()].map((stream) => stream.newest), this.#from)
+        this.#unreachableSince.set(id, newest - NODE_DOWN_DELAY_MS)
+        this.#emit(`${node.hostname} is unreachable, so its logs are missing`)
+      } else if (node.state === 'ready' && since !== undefined) {
+        this.#unreachableSince.delete(id)
+        this.#emit(`${node.hostname} is back. The missed lines follow`)
+        for (const stream of this.#streams.values()) reopenStream(stream, since)
+      }
+    }
+  }
+
+  #reportTaskChanges(context: LogContext): void {
+    const tasks = context.tasks.filter((task) => this.#reportedTasks.get(task.id) !== hasEnded(task.phase))
+    for (const task of tasks) this.#reportedTasks.set(task.id, hasEnded(task.phase))
+    if (tasks.length > 0) this.#emit({ tasks })
+  }
+
+  /** Reads the remaining lines of each stopped task. If that task is the target, following ends. */
+  async #drainStoppedTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
+    for (const task of context.tasks) {
+      if (!hasEnded(task.phase) || this.#finished.has(task.id) || !isReachable(context, task)) continue
+      this.#finished.add(task.id)
+      const note = await this.#readRest(engine, task, context, signal)
+      if (note !== null) this.#emit(note)
+    }
+    const [only] = context.tasks
+    if (this.#target.kind === 'task' && only !== undefined && this.#finished.has(only.id)) this.#end()
+  }
+
+  /** Reads the lines after the task's last delivered line. @returns a note if lines are missing */
+  async #readRest(engine: Engine, task: Task, context: LogContext, signal: AbortSignal): Promise<string | null> {
+    const newest = this.#seen.newestOf(task.id)
+    const since = toUnixSeconds(Date.parse(newest ?? task.createdAt) - CLOCK_SKEW_MS)
+    const isLong = newest === null || Date.parse(task.since) - Date.parse(newest) > RECENT_GAP_MS
+    const tail = isLong ? 'all' : RECENT_TAIL_LINES
+    const nodeEngine = findNodeEngine(context, task)
+    try {
+      const request = {
+        ...getLogSource(task, nodeEngine !== null),
+        follow: false,
+        tail,
+        since,
+        silence: 30_000,
+      } as const
+      const log = await openLog(nodeEngine ?? engine, request, signal)
+      await this.#put(log.batches, this.#findStream(task), signal)
+      return null
+    } catch (error) {
+      return describeReadFailure(error, nodeName(context, task.nodeId), nodeEngine !== null)
+    }
+  }
+
+  /** A task also looks silent if its node lost the log subscription. Fetching its last line reveals that. */
+  async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
+    // Container logs do not use Swarm log subscriptions.
+    if (this.#getNodeEngine !== null) return
+    const now = Date.now()
+    const silent = context.tasks
+      .filter((task) => task.phase === 'running' && isReachable(context, task))
+      .filter((task) => now - (this.#lastLineAt.get(task.id) ?? 0) >= SILENCE_THRESHOLD_MS)
+      .slice(0, 8)
+    for (const task of silent) {
+      const last = await readLastLine(engine, task, signal)
+      if (last === null || !this.#isMissing(last)) continue
+      await pause(1_500, signal)
+      if (!this.#isMissing(last)) continue
+      const stream = this.#findStream(task)
+      if (stream !== undefined)
+        reopenStream(stream, Date.parse(this.#seen.newestOf(task.id) ?? task.createdAt))
+      return
+    }
+  }
+
+  #isMissing(line: Line): boolean {
+    const newest = this.#seen.newestOf(line.taskId)
+    return newest === null ? !this.#seen.isOld(line) : toSortKey(newest) < toSortKey(line.at)
+  }
+
+  #findStream(task: Task): FollowedStream | undefined {
+    if (this.#getNodeEngine !== null) return this.#streams.get(task.containerId ?? '')
+    return this.#streams.get(this.#target.kind === 'task' ? task.id : task.serviceId)
+  }
+
+  #abortStreams(): void {
+    for (const stream of this.#streams.values()) stream.attempt.abort()
+  }
+
+  #endAsRemoved(): void {
+    if (!this.#isDone) this.#emit(describeRemovedTarget(this.#target))
+    this.#end()
+  }
+
+  #end(): void {
+    this.#isDone = true
+    this.#abortStreams()
+    this.#buffer.close()
+  }
+
+  #reportError(error: unknown): void {
+    const text = error instanceof AppError ? error.message : 'Docker closed the log stream.'
+    if (text === this.#lastError) return
+    this.#lastError = text
+    this.#emit(`Logs may be delayed: ${text}`)
+  }
+
+  #emit(event: Exclude<LogEvent, readonly Line[]>): void {
+    this.#pendingEvents.push(event)
+    this.#buffer.wake()
+  }
+}
+
+/** Reserves half of the sockets for other requests. */
+const maxStreams = ({ maxSockets }: Engine): number =>
+  maxSockets === undefined ? Infinity : Math.max(1, Math.floor(maxSockets / 2))
+
+const isGone = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
+
+function reopenStream(stream: FollowedStream, from: number): void {
+  stream.reopenFrom = Math.min(from, stream.reopenFrom ?? Infinity)
+  stream.attempt.abort()
+}
+
+/** Returns null if any task reaches the tail limit, because it may have more lines. */
+async function readShortTail(
+  engine: Engine,
+  request: LogRequest & { readonly tail: number },
+  signal: AbortSignal,
+): Promise<readonly Line[] | null> {
+  const lines: Line[] = []
+  const counts = new Map<string, number>()
+  for await (const batch of (await openLog(engine, request, signal)).batches) {
+    for (const line of batch) {
+      lines.push(line)
+      const count = (counts.get(line.taskId) ?? 0) + 1
+      if (count >= request.tail) return null
+      counts.set(line.taskId, count)
+    }
+  }
+  return lines
+}
+
+async function readLastLine(engine: Engine, task: Task, signal: AbortSignal): Promise<Line | null> {
+  try {
+    const request = {
+      kind: 'task',
+      id: task.id,
+      follow: false,
+      tail: 1,
+      since: null,
+      silence: 5_000,
+    } as const
+    const log = await openLog(engine, request, signal)
+    let last: Line | null = null
+    for await (const batch of log.batches) last = batch.at(-1) ?? last
+    return last
+  } catch (error) {
+    describeReadFailure(error, '')
+    return null
+  }
+}

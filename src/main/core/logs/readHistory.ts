@@ -1,0 +1,257 @@
+// Reads log history in time order across tasks. Docker returns a service's lines grouped by node, so each task is read
+// separately and the results are merged.
+import { AppError } from '../../../shared/errors.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { hasEnded } from '../state/taskPhase.ts'
+import { MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lines.ts'
+import { mergeByTime, type TimedSource } from './mergeByTime.ts'
+import { getLogSource, openLog } from './openLog.ts'
+import { isReachable, nodeName, findNodeEngine, type LogContext } from './logContext.ts'
+import type { SeenLines } from './seenLines.ts'
+
+/** Sorted lines, a note about a gap, or tasks that have started or stopped. */
+export type LogEvent = readonly Line[] | string | { readonly tasks: readonly Task[] }
+
+export interface HistoryRequest {
+  readonly tail: number | 'all'
+  readonly since: string | null
+}
+
+/** The limit for sorting in memory. Longer logs are merged as they stream in. */
+const MAX_SORTED_LINES = 200_000
+/** A dial-stdio connection has few channels, and other requests need some of them. */
+const MAX_CONCURRENT_READS = 6
+/** A node that sends nothing for this long counts as unreachable. Long tails get more time, because it scans the file first. */
+const IDLE_TIMEOUT_MS = 10_000
+const LONG_IDLE_TIMEOUT_MS = 60_000
+const RECONNECT_TIMEOUT_MS = 15_000
+const MAX_CLOCK_SKEW_MS = 300_000
+/** Docker's `tail` counts each piece of a long line. Requesting this many extra keeps the first line complete. */
+const EXTRA_TAIL_PIECES = MAX_LINE_BYTES / PIECE_BYTES
+
+/** Records every line in `seen`. A failure of one task becomes a note. @throws AppError `link.lost`, `cancelled` */
+export async function* readHistory(
+  engine: Engine,
+  context: LogContext,
+  request: HistoryRequest,
+  seen: SeenLines,
+  signal: AbortSignal,
+): AsyncGenerator<LogEvent, void, undefined> {
+  const { tail, since } = request
+  const from = since === null ? 0 : Number(since) * 1000 - MAX_CLOCK_SKEW_MS
+  const tasks = context.tasks.filter(
+    (task) => isReachable(context, task) && !(hasEnded(task.phase) && Date.parse(task.since) < from),
+  )
+  yield* describeUnreachableNodes(context)
+  const [service, ...others] = context.services
+  const isSingleService = service !== undefined && others.length === 0
+  const byEngine = Map.groupBy(tasks, (task) => findNodeEngine(context, task) ?? engine)
+  if (tail !== 'all' && tasks.length * tail <= MAX_SORTED_LINES) {
+    yield* readAndSort(engine, tasks, context, { ...request, tail }, seen, signal)
+  } else if (isSingleService && [...byEngine.values()].every((each) => maxConcurrentTasks(each) <= MAX_CONCURRENT_READS)) {
+    const notes: string[] = []
+    const sources = tasks.map((task) => toTimedSource(engine, task, context, request, seen, notes, signal))
+    for await (const lines of mergeByTime(sources)) yield lines
+    yield* notes
+  } else if (!isSingleService || context.getTargetEngine) {
+    const max = Math.floor(MAX_SORTED_LINES / tasks.length)
+    const hasOlder = yield* readAndSort(engine, tasks, context, { ...request, tail: max }, seen, signal)
+    if (hasOlder) yield `Only the last ${max} lines of each task were read`
+  } else {
+    yield `${tasks.length} tasks wrote logs concurrently. Lines are in order within each task, but only approximately across tasks`
+    yield* readServiceLog(engine, service.id, request, seen, signal)
+  }
+}
+
+function* describeUnreachableNodes(context: LogContext): Generator<string, void, undefined> {
+  const lost = new Set(
+    context.tasks.filter((task) => !isReachable(context, task)).map((task) => nodeName(context, task.nodeId)),
+  )
+  for (const node of lost) yield `${node} is unreachable, so its logs are missing`
+}
+
+/** Returns whether older lines were left out. */
+async function* readAndSort(
+  engine: Engine,
+  tasks: readonly Task[],
+  context: LogContext,
+  request: HistoryRequest & { readonly tail: number },
+  seen: SeenLines,
+  signal: AbortSignal,
+): AsyncGenerator<LogEvent, boolean, undefined> {
+  let isTruncated = false
+  const all: { line: Line; stamp: string }[] = []
+  const notes: string[] = []
+  const waiting = [...tasks]
+  const worker = async (): Promise<void> => {
+    for (let task = waiting.shift(); task !== undefined; task = waiting.shift()) {
+      // Even with tail 0, the last existing line is needed to recognize new lines.
+      const tail = Math.max(1, request.tail)
+      const { lines, hasOlder } = await readTail(engine, task, context, { ...request, tail }, notes, signal)
+      isTruncated ||= hasOlder
+      const [first] = lines
+      if (first !== undefined && hasOlder) seen.setFloor(task.id, first.at)
+      const isNew = seen.createFilter()
+      for (const line of lines) if (isNew(line)) all.push({ line, stamp: toSortKey(line.at) })
+    }
+  }
+  await Promise.all(Array.from({ length: Math.min(4, tasks.length) }, worker))
+  yield* notes
+  if (request.tail === 0) return isTruncated
+  all.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))
+  for (let from = 0; from < all.length; from += 500) {
+    yield all.slice(from, from + 500).map((each) => each.line)
+  }
+  return isTruncated
+}
+
+/** May return fewer than `tail` lines, because Docker counts each piece of a long line. */
+async function readTail(
+  engine: Engine,
+  task: Task,
+  context: LogContext,
+  { tail, since }: HistoryRequest & { readonly tail: number },
+  notes: string[],
+  signal: AbortSignal,
+): Promise<{ readonly lines: readonly Line[]; readonly hasOlder: boolean }> {
+  const lines: Line[] = []
+  const requestedTail = tail + EXTRA_TAIL_PIECES
+  const failures: string[] = []
+  const batches = readTask(engine, task, context, { tail: requestedTail, since }, failures, signal)
+  let next = await batches.next()
+  for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
+  if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
+    // A node that was disconnected can be reachable directly long before the managers can read its logs again.
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
+    const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
+    if (nodeEngine !== null && task.nodeId !== null) {
+      const retryContext = { ...context, own: new Map([[task.nodeId, nodeEngine]]) }
+      return readTail(engine, task, retryContext, { tail, since }, notes, signal)
+    }
+  }
+  for (const note of failures) if (!notes.includes(note)) notes.push(note)
+  const isFull = next.value >= requestedTail
+  // The first piece may be from the middle of a line
+  if (isFull && lines.length > 1) lines.shift()
+  return { lines: lines.slice(-tail), hasOlder: isFull || lines.length > tail }
+}
+
+function toTimedSource(
+  engine: Engine,
+  task: Task,
+  context: LogContext,
+  request: HistoryRequest,
+  seen: SeenLines,
+  notes: string[],
+  signal: AbortSignal,
+): TimedSource {
+  return {
+    from: toSortKey(task.createdAt),
+    open: async function* () {
+      const isNew = seen.createFilter()
+      for await (const batch of readTask(engine, task, context, request, notes, signal))
+        yield batch.filter(isNew)
+    },
+  }
+}
+
+/** Yields one task's lines and returns the number of pieces read. Adds a note if the read fails. */
+async function* readTask(
+  engine: Engine,
+  task: Task,
+  context: LogContext,
+  { tail, since }: HistoryRequest,
+  notes: string[],
+  signal: AbortSignal,
+): AsyncGenerator<Line[], number, undefined> {
+  const nodeEngine = findNodeEngine(context, task)
+  try {
+    const request = {
+      ...getLogSource(task, nodeEngine !== null),
+      follow: false,
+      tail,
+      since,
+      silence: tail === 'all' || tail > 5_000 ? LONG_IDLE_TIMEOUT_MS : IDLE_TIMEOUT_MS,
+    }
+    const log = await openLog(nodeEngine ?? engine, request, signal)
+    return yield* log.batches
+  } catch (error) {
+    const note = describeReadFailure(error, nodeName(context, task.nodeId), nodeEngine !== null)
+    if (note !== null && !notes.includes(note)) notes.push(note)
+    return 0
+  }
+}
+
+/** Extracts the cause from a manager's gRPC error. */
+export const simplifyManagerError = (message: string): string =>
+  /disconnected unexpectedly|is not available/.test(message)
+    ? 'the manager has lost its connection to that node'
+    : message.replace(/^.*(?:desc = |following reasons: )/s, '')
+
+/** Returns null if Docker has since removed the task. Rethrows errors that must end the whole read. */
+export function describeReadFailure(error: unknown, node: string, isDirect = false): string | null {
+  if (!(error instanceof AppError)) throw error
+  // Only the connection to this node was lost.
+  if (isDirect && error.code === 'link.lost') return `${node} is not responding, so its logs are missing`
+  switch (error.code) {
+    case 'engine.notFound':
+      return null
+    case 'timeout':
+      return `${node} is not responding, so its logs are missing`
+    case 'engine.failed':
+      return `Some lines from ${node} are missing: ${simplifyManagerError(error.message)}`
+    default:
+      throw error
+  }
+}
+
+/** Reads all tasks of a service in one request, and sorts the lines within a sliding window. */
+async function* readServiceLog(
+  engine: Engine,
+  serviceId: string,
+  { tail, since }: HistoryRequest,
+  seen: SeenLines,
+  signal: AbortSignal,
+): AsyncGenerator<LogEvent, void, undefined> {
+  const request = {
+    kind: 'service',
+    id: serviceId,
+    follow: false,
+    tail,
+    since,
+    silence: LONG_IDLE_TIMEOUT_MS,
+  } as const
+  const isNew = seen.createFilter()
+  let buffered: Line[] = []
+  const sorted = (): Line[] => buffered.sort((a, b) => (toSortKey(a.at) < toSortKey(b.at) ? -1 : 1))
+  try {
+    const log = await openLog(engine, request, signal)
+    for await (const batch of log.batches) {
+      buffered.push(...batch.filter(isNew))
+      if (buffered.length < 20_000) continue
+      const lines = sorted()
+      buffered = lines.slice(10_000)
+      yield lines.slice(0, 10_000)
+    }
+  } catch (error) {
+    const note = describeReadFailure(error, 'A node')
+    if (note !== null) yield note
+  }
+  if (buffered.length > 0) yield sorted()
+}
+
+function maxConcurrentTasks(tasks: readonly Task[]): number {
+  const edges = tasks.flatMap((task) => [
+    { at: Date.parse(task.createdAt), step: 1 },
+    { at: hasEnded(task.phase) ? Date.parse(task.since) : Infinity, step: -1 },
+  ])
+  edges.sort((a, b) => (a.at === b.at ? a.step - b.step : a.at - b.at))
+  let running = 0
+  let max = 0
+  for (const { step } of edges) {
+    running += step
+    max = Math.max(max, running)
+  }
+  return max
+}

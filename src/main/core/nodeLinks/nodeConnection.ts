@@ -1,0 +1,223 @@
+// The connection to a single node. It uses the first working route and reconnects when that route fails.
+import { randomUUID } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
+import { toAppError } from '../docker/toAppError.ts'
+import type { PromptUser, AuthPrompt } from '../endpoints/linkDeps.ts'
+import type { Host } from '../hosts/host.ts'
+import { SharedResource } from '../hosts/sharedResource.ts'
+import { confirmNode, inspectNode, type NodeInspection } from './inspectNode.ts'
+import { reachNode, type ReachedNode } from './reachNode.ts'
+import type { RouteCandidate } from './routeCandidates.ts'
+
+export interface NodeConnectionDeps {
+  candidates(): Promise<readonly RouteCandidate[]>
+  open(candidate: RouteCandidate): Host
+  /** Closes a host that is no longer needed, unless it is shared. */
+  release(candidate: RouteCandidate, host: Host): Promise<void>
+  /** Like `release`, but waits for active work to finish. */
+  drain(candidate: RouteCandidate, host: Host): Promise<void>
+  isVerified(candidate: RouteCandidate): boolean
+  onConnected(candidate: RouteCandidate): void
+  onChange(): void
+}
+
+/** A node's identity is not verified again within this time. */
+const IDENTITY_CACHE_MS = 5_000
+
+export class NodeConnection {
+  readonly #nodeId: string
+  readonly #deps: NodeConnectionDeps
+  readonly #connection: SharedResource<ReachedNode>
+  #state: NodeLinkState = { state: 'untested' }
+  #confirmedAt = 0
+  /** Previous connections that are still in use. */
+  readonly #draining = new Set<ReachedNode>()
+  /** The number of running operations that may prompt the user. */
+  #interactiveOperations = 0
+  #hasPrompted = false
+  #question: { readonly askId: string; readonly answer: (answers: readonly string[] | null) => void } | null =
+    null
+
+  constructor(nodeId: string, deps: NodeConnectionDeps) {
+    this.#nodeId = nodeId
+    this.#deps = deps
+    this.#connection = new SharedResource(
+      (signal) => this.#connect(signal),
+      ({ candidate, host }) => void deps.release(candidate, host),
+    )
+  }
+
+  get state(): NodeLinkState {
+    return this.#state
+  }
+
+  /** The route of the open connection. */
+  get candidate(): RouteCandidate | null {
+    return this.#connection.current?.candidate ?? null
+  }
+
+  /** @throws AppError if no route works */
+  async host(signal: AbortSignal): Promise<Host> {
+    const { current } = this.#connection
+    if (current && (await this.#isStillValid(current, signal))) return current.host
+    return (await this.#connection.get(signal)).host
+  }
+
+  /** Returns the prompt handler while a user is waiting for this node, and null otherwise. */
+  readonly getPrompter = (): PromptUser | null => (this.#interactiveOperations > 0 ? (question) => this.#ask(question) : null)
+
+  readonly hasPrompted = (): boolean => this.#interactiveOperations > 0 && this.#hasPrompted
+
+  /** Runs a user-initiated operation, during which login prompts are allowed. */
+  async runInteractive<T>(work: () => Promise<T>): Promise<T> {
+    const before = this.#state
+    this.#interactiveOperations += 1
+    this.#hasPrompted = false
+    try {
+      return await work()
+    } finally {
+      this.#interactiveOperations -= 1
+      this.#question?.answer(null)
+      if (this.#hasPrompted && this.#state.state === 'testing') this.#setState(before)
+    }
+  }
+
+  answer(askId: string, answers: readonly string[] | null): void {
+    if (this.#question?.askId === askId) this.#question.answer(answers)
+  }
+
+  /** Retests the node, starting with the open connection. Throws only if the signal aborts. */
+  async test(signal: AbortSignal): Promise<void> {
+    const { current } = this.#connection
+    try {
+      if (current) {
+        const finding = await this.#inspect(current, signal)
+        if (finding) return this.#applyInspection(finding)
+      }
+      await this.#connection.get(signal)
+    } catch (error) {
+      if (signal.aborted) throw error
+    }
+  }
+
+  /** Replaces the current connection with a newly verified one. */
+  async adopt(reached: ReachedNode): Promise<void> {
+    const before = this.#connection.replace(reached)
+    this.#applyInspection(reached.finding)
+    if (before) this.#drain(before)
+  }
+
+  /** Closes all connections and resets the state to `untested`. */
+  async drop(): Promise<void> {
+    const before = this.#connection.close(new AppError('cancelled', 'The route to this node changed.'))
+    this.#setState({ state: 'untested' })
+    const all = before ? [before, ...this.#draining] : [...this.#draining]
+    await Promise.all(all.map(({ candidate, host }) => this.#deps.release(candidate, host)))
+  }
+
+  async #connect(signal: AbortSignal): Promise<ReachedNode> {
+    const before = this.#state
+    const deps = this.#deps
+    try {
+      const reached = await reachNode(
+        this.#nodeId,
+        await deps.candidates(),
+        {
+          open: (candidate) => deps.open(candidate),
+          release: (candidate, host) => deps.release(candidate, host),
+          isVerified: (candidate) => deps.isVerified(candidate),
+          hasPrompted: this.hasPrompted,
+          onStep: (step) => signal.aborted || this.#setState({ state: 'testing', step }),
+        },
+        signal,
+      )
+      deps.onConnected(reached.candidate)
+      this.#applyInspection(reached.finding)
+      return reached
+    } catch (error) {
+      if (!signal.aborted) this.#setFailed(toAppError(error, 'Connecting to the node'))
+      else if (this.#state.state === 'testing' || this.#state.state === 'asking') this.#setState(before)
+      throw error
+    }
+  }
+
+  /** Rechecks the open connection. Returns null if it no longer reaches the node. */
+  async #inspect(current: ReachedNode, signal: AbortSignal): Promise<NodeInspection | null> {
+    const before = this.#state
+    try {
+      return await inspectNode(current.host, this.#nodeId, true, signal, (step) =>
+        this.#setState({ state: 'testing', step }),
+      )
+    } catch (error) {
+      this.#setState(before)
+      if (signal.aborted) throw error
+      this.#drain(current)
+      return null
+    }
+  }
+
+  async #isStillValid(current: ReachedNode, signal: AbortSignal): Promise<boolean> {
+    if (this.#state.state === 'ready' && performance.now() - this.#confirmedAt < IDENTITY_CACHE_MS) return true
+    try {
+      await confirmNode(current.host, this.#nodeId, true, signal)
+      this.#confirmedAt = performance.now()
+      // Docker has recovered, so refresh the node's details.
+      if (this.#state.state === 'failed') await this.test(signal)
+      return true
+    } catch (thrown) {
+      if (signal.aborted) throw thrown
+      const error = toAppError(thrown, `Connecting to ${current.host.address}`)
+      if (error.code.startsWith('docker.')) {
+        const hasShell = await current.host.shell(signal).then(
+          (shell) => shell.run(':', { signal }).then(() => true),
+          () => false,
+        )
+        if (hasShell) {
+          this.#setFailed(error)
+          return true
+        }
+      }
+      signal.throwIfAborted()
+      this.#drain(current)
+      return false
+    }
+  }
+
+  /** Drains instead of closing, because one failed request should not interrupt other work. */
+  #drain(reached: ReachedNode): void {
+    this.#connection.invalidate(reached)
+    this.#draining.add(reached)
+    void this.#deps.drain(reached.candidate, reached.host).then(() => this.#draining.delete(reached))
+  }
+
+  #ask(question: AuthPrompt): Promise<readonly string[] | null> {
+    this.#hasPrompted = true
+    this.#question?.answer(null)
+    const askId = randomUUID()
+    return new Promise((resolve) => {
+      const answer = (answers: readonly string[] | null): void => {
+        this.#question = null
+        if (this.#state.state === 'asking') this.#setState({ state: 'testing', step: 'Checking the answers' })
+        resolve(answers)
+      }
+      this.#question = { askId, answer }
+      this.#setState({ state: 'asking', askId, ...question, prompts: [...question.prompts] })
+    })
+  }
+
+  #applyInspection(finding: NodeInspection): void {
+    if (finding.kind === 'shellOnly') return this.#setFailed(finding.error)
+    this.#confirmedAt = performance.now()
+    this.#setState({ state: 'ready', testedAt: new Date().toISOString(), ...finding.facts })
+  }
+
+  #setFailed(error: AppError): void {
+    this.#setState({ state: 'failed', testedAt: new Date().toISOString(), error: error.toData() })
+  }
+
+  #setState(state: NodeLinkState): void {
+    this.#state = state
+    this.#deps.onChange()
+  }
+}

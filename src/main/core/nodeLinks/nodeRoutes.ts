@@ -1,0 +1,113 @@
+// Derives the routes to a cluster's nodes from its current connection and describes them for the UI.
+import { AppError } from '../../../shared/errors.ts'
+import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { hostAddress } from '../hosts/address.ts'
+import { resolveConnectionRoute } from './connectionRoute.ts'
+import type { FallbackManager } from './nodeLinks.ts'
+import type { LinkRow } from './nodeLinkTable.ts'
+import type { NodeConnection } from './nodeConnection.ts'
+import type { CustomRoutes } from './customRoutes.ts'
+import { getRouteCandidates, getRoutesForLogin, type RouteCandidate, type ConnectionRoute } from './routeCandidates.ts'
+
+/** The current route of a cluster connection. `parked` means that the user disconnected it. */
+export interface CurrentRoute {
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
+  readonly parked: boolean
+  /** The node at this endpoint, or null if it has not been reached since Swarmdeck started. */
+  readonly nodeId: string | null
+  /** The fallback manager in use while the saved endpoint is not responding. */
+  readonly other: FallbackManager | null
+}
+
+export interface NodeRoutesDeps {
+  readonly linkDeps: LinkDeps
+  /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
+  route(): CurrentRoute
+  /** Returns the ID of the node at the cluster connection's endpoint, if known. */
+  readonly connected: () => string | null
+  readonly customRoutes: CustomRoutes
+}
+
+export class NodeRoutes {
+  readonly #deps: NodeRoutesDeps
+  #cached: { readonly key: string; readonly route: Promise<ConnectionRoute> } | null = null
+  #lastKey: string | null = null
+
+  constructor(deps: NodeRoutesDeps) {
+    this.#deps = deps
+  }
+
+  /** Whether the endpoint or secrets have changed since the last call. */
+  hasEndpointChanged(): boolean {
+    const before = this.#lastKey
+    this.#lastKey = keyOf(this.#deps.route())
+    return before !== null && before !== this.#lastKey
+  }
+
+  /** @throws AppError `nodeLink.none` if no route can be derived */
+  async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {
+    const routes = this.#deriveRoutes(row, await this.#connection())
+    if (routes.length === 0) throw createNoRouteError(row, this.#deps.route().endpoint)
+    return routes
+  }
+
+  /** Returns the routes for a node's custom SSH login. */
+  async withLogin(login: SshHop, secret: string | null): Promise<readonly RouteCandidate[]> {
+    return getRoutesForLogin(login, secret, { ...(await this.#connection()), fallbackManager: this.#deps.route().other })
+  }
+
+  /** @param nodeOf returns the node's live connection, if any */
+  async describe(
+    rows: readonly LinkRow[],
+    nodeOf: (nodeId: string) => NodeConnection | undefined,
+  ): Promise<NodeLink[]> {
+    const connection = await this.#connection()
+    return rows.map((row) => {
+      const node = nodeOf(row.nodeId)
+      const candidate = node?.candidate ?? this.#deriveRoutes(row, connection)[0]
+      const state = node?.state ?? { state: 'untested' }
+      const { nodeId, hostname, own } = row
+      const base = { nodeId, hostname, own }
+      if (candidate) return { ...base, way: candidate.way, address: hostAddress(candidate.endpoint), state }
+      const none = {
+        state: 'failed',
+        testedAt: row.seenAt,
+        error: createNoRouteError(row, connection.endpoint).toData(),
+      } as const
+      return { ...base, way: null, address: '', state: state.state === 'failed' ? state : none }
+    })
+  }
+
+  #deriveRoutes(row: LinkRow, connection: ConnectionRoute): readonly RouteCandidate[] {
+    const { address, way: remembered, nodeId } = row
+    const { customRoutes, connected } = this.#deps
+    return getRouteCandidates(
+      { address, custom: customRoutes.get(row), remembered, connected: connected() === nodeId },
+      { ...connection, fallbackManager: this.#deps.route().other },
+    )
+  }
+
+  #connection(): Promise<ConnectionRoute> {
+    const current = this.#deps.route()
+    const key = keyOf(current)
+    if (this.#cached?.key !== key)
+      this.#cached = { key, route: resolveConnectionRoute(current.endpoint, current.secrets, this.#deps.linkDeps) }
+    return this.#cached.route
+  }
+}
+
+const keyOf = ({ endpoint, secrets }: CurrentRoute): string => JSON.stringify([endpoint, secrets])
+
+function createNoRouteError({ hostname }: LinkRow, { kind }: Endpoint): AppError {
+  const name = hostname === '' ? 'this node' : hostname
+  if (kind === 'tls')
+    return new AppError(
+      'nodeLink.none',
+      `A TLS connection only reaches a single node, so it cannot reach ${name}.`,
+    )
+  return new AppError('nodeLink.none', `The swarm does not report a usable address for ${name}.`)
+}

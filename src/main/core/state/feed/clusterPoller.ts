@@ -1,0 +1,199 @@
+// Keeps a snapshot current while connected. Docker events trigger targeted reads, and regular polls cover
+// changes that have no events. Polls never overlap, and they slow down if Docker is slow.
+import type { Network } from '../../../../shared/model/network.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { ResponseComparer } from '../../docker/responseComparer.ts'
+import { readClusterInfo } from '../read/info.ts'
+import { listNetworks } from '../read/networks.ts'
+import { listNodes } from '../read/nodes.ts'
+import { streamRawServices } from '../read/rawServices.ts'
+import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
+import { listTasksOf, findServicesOnNodes } from '../read/tasksByService.ts'
+import { reuseIfEqual } from './reuseUnchanged.ts'
+import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
+import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
+
+/** Services carry the task counts, so they are polled most often. */
+const SERVICES_INTERVAL_MS = 1_500
+const NODES_INTERVAL_MS = 4_000
+const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
+/** A poll's services count as current for this many times the duration of that poll. */
+const MAX_AGE_FACTOR = 10
+
+/** What the next poll must read, even if it is not due. */
+export interface PollRequest {
+  services: boolean
+  nodes: boolean
+  rest: boolean
+}
+
+interface ServicesRead {
+  /** Fingerprints for change detection, by service id. */
+  readonly marks: ReadonlyMap<string, string>
+  readonly changed: readonly Service[]
+}
+
+export class ClusterPoller {
+  readonly #engine: Engine
+  readonly #scheduler: TaskPollScheduler
+  #fingerprints: ReadonlyMap<string, string>
+  /** The most recent raw responses. */
+  #servicesResponse: Buffer = Buffer.alloc(0)
+  #nodesResponse: Buffer = Buffer.alloc(0)
+  #servicesAt = 0
+  #nodesAt = 0
+  #restAt = 0
+  #requested: PollRequest = { services: false, nodes: false, rest: false }
+  /** The last completed poll of the services, in `performance.now()` milliseconds. */
+  #lastPoll: { readonly began: number; readonly took: number }
+  /** When an event or a caller last requested a poll. */
+  #requestedAt = 0
+
+  constructor(engine: Engine, scheduler: TaskPollScheduler, marks: ReadonlyMap<string, string>, now: number) {
+    this.#engine = engine
+    this.#scheduler = scheduler
+    this.#fingerprints = marks
+    this.#servicesAt = this.#nodesAt = this.#restAt = now
+    this.#lastPoll = { began: performance.now(), took: 0 }
+  }
+
+  /**
+   * Whether polling the services again is unnecessary. True if the last poll started after `moment`, or if it
+   * is recent relative to its cost and no poll has been requested since.
+   * @param moment from `performance.now()`
+   */
+  isCurrent(moment: number): boolean {
+    const { began, took } = this.#lastPoll
+    return began >= moment || (this.#requestedAt < began && performance.now() - began <= MAX_AGE_FACTOR * took)
+  }
+
+  request(requested: Partial<PollRequest>): void {
+    this.#requestedAt = performance.now()
+    this.#requested = {
+      services: this.#requested.services || requested.services === true,
+      nodes: this.#requested.nodes || requested.nodes === true,
+      rest: this.#requested.rest || requested.rest === true,
+    }
+  }
+
+  /**
+   * Reads everything that is requested or due, and passes the next snapshot to `apply`.
+   * @param current returns the latest snapshot, which may be replaced while a request is in progress
+   */
+  async poll(current: () => FeedSnapshot, apply: (next: FeedSnapshot) => void, signal: AbortSignal): Promise<void> {
+    const now = Date.now()
+    const began = performance.now()
+    const requested = this.#requested
+    this.#requested = { services: false, nodes: false, rest: false }
+    const readNodes = requested.nodes || now - this.#nodesAt >= NODES_INTERVAL_MS
+    const readServices = requested.services || now - this.#servicesAt >= SERVICES_INTERVAL_MS
+    const readRest = requested.rest || now - this.#restAt >= NETWORKS_AND_INFO_INTERVAL_MS
+    const [raw, nodes, networks, info] = await Promise.all([
+      readServices ? this.#fetchServices(signal) : null,
+      readNodes ? this.#fetchNodes(signal) : null,
+      readRest ? listNetworks(this.#engine, signal) : null,
+      readRest ? readClusterInfo(this.#engine, signal) : null,
+    ])
+    if (nodes !== null && current().state.partial === true) await this.#touchLost(current(), nodes, signal)
+    if (raw !== null) this.#servicesAt = now
+    if (readNodes) this.#nodesAt = now
+    if (networks !== null) this.#restAt = now
+    let snapshot = current()
+    if (nodes !== null) snapshot = this.#applyNodes(snapshot, nodes)
+    if (raw !== null) snapshot = this.#applyServices(snapshot, raw, now)
+    if (networks !== null) snapshot = applyNetworks(snapshot, networks)
+    if (info !== null) {
+      snapshot = {
+        ...snapshot,
+        state: { ...snapshot.state, info: reuseIfEqual(snapshot.state.info ?? undefined, info) },
+      }
+    }
+    apply(snapshot)
+    await this.#readTasks(current, apply, signal)
+    if (raw !== null) this.#lastPoll = { began, took: performance.now() - began }
+  }
+
+  /** Null if the nodes are unchanged. */
+  async #fetchNodes(signal: AbortSignal): Promise<readonly SwarmNode[] | null> {
+    const repeated = new ResponseComparer(this.#nodesResponse)
+    const nodes = await listNodes(this.#engine, signal, repeated)
+    if (repeated.isSame) return null
+    this.#nodesResponse = repeated.body
+    return nodes
+  }
+
+  /** Docker keeps counting tasks on a down node, and a partial snapshot does not know which services ran there. */
+  async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
+    const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
+    for (const id of await findServicesOnNodes(this.#engine, lost, signal)) this.#scheduler.touch(id, Date.now())
+  }
+
+  #applyNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
+    const next = withNodes(snapshot, nodes)
+    const now = Date.now()
+    const moved = new Set<string>()
+    for (const [id, node] of next.state.nodes) {
+      const before = snapshot.state.nodes.get(id)
+      if (before === undefined || before.state !== node.state || before.availability !== node.availability) {
+        moved.add(id)
+      }
+    }
+    if (moved.size > 0) this.touchNodes(next, moved, now)
+    return next
+  }
+
+  /** When a node changes state, its tasks may move and pending tasks may be scheduled. */
+  touchNodes(snapshot: FeedSnapshot, nodes: ReadonlySet<string>, now: number): void {
+    for (const task of snapshot.state.tasks.values()) {
+      if (task.nodeId !== null && nodes.has(task.nodeId)) this.#scheduler.touch(task.serviceId, now)
+    }
+    for (const service of snapshot.state.services.values()) {
+      const hasDataThere = service.withoutData.some(({ node }) => nodes.has(node))
+      if (hasDataThere || isUnstable(service, snapshot.tasksOf.get(service.id))) this.#scheduler.touch(service.id, now)
+    }
+  }
+
+  /** Skips parsing if the response is unchanged. Otherwise normalizes only the services that changed. */
+  async #fetchServices(signal: AbortSignal): Promise<ServicesRead> {
+    const marks = new Map<string, string>()
+    const changed: Service[] = []
+    const repeated = new ResponseComparer(this.#servicesResponse)
+    for await (const items of await streamRawServices(this.#engine, signal, repeated))
+      for (const item of items) {
+        const { id, mark } = getServiceFingerprint(item)
+        marks.set(id, mark)
+        if (this.#fingerprints.get(id) !== mark) changed.push(normalizeService(item))
+      }
+    if (repeated.isSame) return { marks: this.#fingerprints, changed }
+    this.#servicesResponse = repeated.body
+    return { marks, changed }
+  }
+
+  #applyServices(snapshot: FeedSnapshot, { marks, changed }: ServicesRead, now: number): FeedSnapshot {
+    for (const { id } of changed) this.#scheduler.touch(id, now)
+    for (const id of this.#fingerprints.keys()) if (!marks.has(id)) this.#scheduler.forget(id)
+    this.#fingerprints = marks
+    return withServices(snapshot, changed, marks, now)
+  }
+
+  async #readTasks(
+    current: () => FeedSnapshot,
+    apply: (next: FeedSnapshot) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const before = current()
+    const ids = this.#scheduler.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
+    const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
+    if (services.length === 0) return
+    const read = await listTasksOf(this.#engine, services, before.state.nodes, signal)
+    const now = Date.now()
+    const { picture: snapshot, changed } = withTasks(current(), read, now)
+    for (const id of read.keys()) this.#scheduler.done(id, now, changed.has(id))
+    apply(snapshot)
+  }
+}
+
+const applyNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
+  withNetworks(snapshot, networks)

@@ -1,0 +1,153 @@
+// Pure functions that apply a poll result to a snapshot and return the next snapshot.
+import type { Network } from '../../../../shared/model/network.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import { clusterTime, countStates, selectRetainedTasks, type ClusterState } from '../clusterState.ts'
+import { evaluateService } from '../health/evaluateService.ts'
+import { updateExits, noExits, withRestarts, type Exits } from '../health/restarts.ts'
+import { reuseIfEqual, reuseMapById, reuseList } from './reuseUnchanged.ts'
+
+/** The published state, plus the full task history from which health and counts are derived. */
+export interface FeedSnapshot {
+  readonly state: ClusterState
+  /** All tasks in Docker's history, by service id. Sorted by slot, then newest first. */
+  readonly tasksOf: ReadonlyMap<string, readonly Task[]>
+  /** Unexpected task exits by service id, including tasks that Docker has since pruned. */
+  readonly exitsOf: ReadonlyMap<string, Exits>
+}
+
+export const withNodes = (snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot =>
+  withState(snapshot, { nodes: reuseMapById(snapshot.state.nodes, nodes) })
+
+export const withNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
+  withState(snapshot, { networks: reuseMapById(snapshot.state.networks, networks) })
+
+/**
+ * @param changed new or changed services
+ * @param present the ids of all existing services, or null if only some were polled
+ * @param now milliseconds
+ */
+export function withServices(
+  snapshot: FeedSnapshot,
+  changed: readonly Service[],
+  present: Pick<ReadonlySet<string>, 'has'> | null,
+  now: number,
+): FeedSnapshot {
+  const before = snapshot.state.services
+  const gone = present === null ? [] : [...before.keys()].filter((id) => !present.has(id))
+  const updated = changed
+    .map((service) => reuseIfEqual(before.get(service.id), withHealth(snapshot, service, now)))
+    .filter((service) => service !== before.get(service.id))
+  if (updated.length === 0 && gone.length === 0) return snapshot
+  const services = new Map(before)
+  for (const service of updated) services.set(service.id, service)
+  for (const id of gone) services.delete(id)
+  return withoutTasks(withState(snapshot, { services }), gone)
+}
+
+/**
+ * Applies the polled tasks of some services and reevaluates their health.
+ * @param now milliseconds
+ * @param all the current tasks of all services, if the snapshot does not have them yet
+ */
+export function withTasks(
+  snapshot: FeedSnapshot,
+  read: ReadonlyMap<string, readonly Task[]>,
+  now: number,
+  all?: ReadonlyMap<string, readonly Task[]>,
+): { readonly picture: FeedSnapshot; readonly changed: ReadonlySet<string> } {
+  const updated = new Map<string, readonly Task[]>()
+  const exitsOf = new Map(snapshot.exitsOf)
+  const { nodes, info } = snapshot.state
+  const history = info?.taskHistory ?? 5
+  const present = function* (): Iterable<Task> {
+    for (const task of snapshot.state.tasks.values()) if (!read.has(task.serviceId)) yield task
+    for (const list of (all ?? read).values()) yield* list
+  }
+  for (const [id, newest] of read) {
+    const before = snapshot.tasksOf.get(id)
+    const list = withStartTimes(newest, before)
+    const service = snapshot.state.services.get(id)
+    const exits = exitsOf.get(id) ?? noExits
+    const context = { before, history, nodes, present }
+    const known = service === undefined ? exits : updateExits(exits, service, list, context)
+    // Store no empty entries: there may be thousands of services, and most have no exits.
+    if (known !== noExits) exitsOf.set(id, known)
+    const after = reuseList(before, withRestarts(list, known))
+    if (after !== before) updated.set(id, after)
+  }
+  const changed = new Set(updated.keys())
+  let known = snapshot
+  if (changed.size > 0) {
+    const tasksOf = new Map(snapshot.tasksOf)
+    for (const [id, tasks] of updated) tasksOf.set(id, tasks)
+    known = withRetainedTasks({ ...snapshot, tasksOf, exitsOf }, changed, snapshot.tasksOf)
+  }
+  // Reevaluate unchanged services too, because "starting" and "crash looping" depend on the time.
+  const affected = [...read.keys()]
+    .map((id) => known.state.services.get(id))
+    .filter((service) => service !== undefined)
+  return { picture: withServices(known, affected, null, now), changed }
+}
+
+/** Docker reports only when a task entered its current state, so carry the start time over. */
+function withStartTimes(tasks: readonly Task[], before: readonly Task[] = []): readonly Task[] {
+  const ran = new Map(before.flatMap(({ id, startedAt }) => (startedAt === null ? [] : [[id, startedAt]])))
+  if (ran.size === 0) return tasks
+  return tasks.map((task) => {
+    const startedAt = task.startedAt ?? ran.get(task.id) ?? null
+    return startedAt === task.startedAt ? task : { ...task, startedAt }
+  })
+}
+
+/** @param before the tasks that the changed services had */
+function withRetainedTasks(snapshot: FeedSnapshot, changed: ReadonlySet<string>, before: FeedSnapshot['tasksOf']): FeedSnapshot {
+  const tasks = omitServiceTasks(snapshot.state.tasks, changed, before)
+  const taskStates = new Map(snapshot.state.taskStates)
+  for (const id of changed) {
+    if (!snapshot.state.services.has(id)) continue
+    const all = snapshot.tasksOf.get(id) ?? []
+    for (const task of selectRetainedTasks(all)) tasks.set(task.id, task)
+    taskStates.set(id, countStates(all))
+  }
+  return withState(snapshot, { tasks, taskStates })
+}
+
+function withoutTasks(snapshot: FeedSnapshot, gone: readonly string[]): FeedSnapshot {
+  if (gone.length === 0) return snapshot
+  const ids = new Set(gone)
+  const without = <T>(map: ReadonlyMap<string, T>): Map<string, T> =>
+    new Map([...map].filter(([id]) => !ids.has(id)))
+  const tasks = omitServiceTasks(snapshot.state.tasks, ids, snapshot.tasksOf)
+  const next = withState(snapshot, { tasks, taskStates: without(snapshot.state.taskStates) })
+  return { ...next, tasksOf: without(snapshot.tasksOf), exitsOf: without(snapshot.exitsOf) }
+}
+
+/** Deletes by id instead of filtering, because there may be 100,000 tasks. */
+function omitServiceTasks(
+  tasks: ClusterState['tasks'],
+  services: Iterable<string>,
+  tasksOf: FeedSnapshot['tasksOf'],
+): Map<string, Task> {
+  const left = new Map(tasks)
+  for (const id of services) for (const task of tasksOf.get(id) ?? []) left.delete(task.id)
+  return left
+}
+
+/** Docker's counts apply until the service's tasks are loaded. */
+function withHealth(snapshot: FeedSnapshot, service: Service, now: number): Service {
+  const tasks = snapshot.tasksOf.get(service.id)
+  if (tasks === undefined) return service
+  const exits = snapshot.exitsOf.get(service.id) ?? noExits
+  return evaluateService(service, tasks, {
+    nodes: snapshot.state.nodes,
+    exits,
+    now: clusterTime(snapshot.state.info, now),
+  })
+}
+
+const withState = (snapshot: FeedSnapshot, patch: Partial<ClusterState>): FeedSnapshot => ({
+  ...snapshot,
+  state: { ...snapshot.state, ...patch },
+})

@@ -1,0 +1,188 @@
+// Evaluates a service's replica counts and health from its tasks, their nodes and the time. Docker's counts
+// are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
+import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import { isJob, runsToCompletion, type Service, type WithoutData } from '../../../../shared/model/service.ts'
+import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
+import { findCompletedTasks } from './completedTasks.ts'
+import { serviceReason } from './serviceReason.ts'
+import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
+import { serviceHealthOf } from './serviceHealth.ts'
+import { getSlotKey } from '../taskOrder.ts'
+import { hasEnded } from '../taskPhase.ts'
+
+export interface EvaluationContext {
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly exits: Exits
+  /** Milliseconds. */
+  readonly now: number
+}
+
+/** Fills in the counts, health and reason. @param tasks the service's full task history */
+export function evaluateService(
+  service: Service,
+  tasks: readonly Task[],
+  context: EvaluationContext,
+): Service {
+  const { now, exits, nodes } = context
+  const counted = isJob(service)
+    ? countJob(service, tasks, now)
+    : countReplicas(service, tasks, context)
+  const slots = getCurrentExits(exits, service)
+  const { restarts, atLeast } = countRestarts(slots)
+  const evaluated = {
+    ...counted,
+    restarts,
+    restartsAtLeast: atLeast,
+    crashLoop: counted.desired === 0 ? null : detectCrashLoop(slots, now),
+  }
+  const health = serviceHealthOf(
+    // Docker never updates the rollback status of a job.
+    isJob(service) || isUpdateOver(evaluated, tasks) ? { ...evaluated, update: { state: 'completed' } } : evaluated,
+  )
+  const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks) }
+  const reason = serviceReason(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
+  return {
+    ...withHealth,
+    reason: reason !== null && hasJobFailed(withHealth, tasks) ? { ...reason, final: true } : reason,
+  }
+}
+
+const hasJobFailed = (service: Service, tasks: readonly Task[]): boolean =>
+  runsToCompletion(service) &&
+  tasks.every(({ phase }) => hasEnded(phase)) &&
+  newestFirst(tasks).find(({ phase }) => phase !== 'complete')?.phase === 'failed'
+
+function countJob(service: Service, tasks: readonly Task[], now: number): Service {
+  // Docker counts a task on a node that is down as running.
+  const running = tasks.some(mayStillRun)
+    ? Math.min(service.running, tasks.filter(({ phase }) => phase === 'running').length)
+    : service.running
+  return { ...service, running, overdue: countOverdueJobTasks({ ...service, running }, tasks, now) }
+}
+
+/** Each slot keeps its data in its own volume, on the node that it ran on. */
+function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): WithoutData[] {
+  if (mode.kind !== 'replicated' || data.localVolumes.length === 0) return []
+  const lost = tasks.filter(mayStillRun)
+  if (lost.length === 0) return []
+  const isBefore = (one: Task, task: Task): boolean => one.createdAt < task.createdAt
+  return tasks
+    .filter(({ phase }) => phase === 'running' || phase === 'starting')
+    .flatMap((task) => {
+      const before = lost.find((each) => each.slot === task.slot && isBefore(each, task))
+      if (before === undefined || before.nodeId === null || task.nodeId === null) return []
+      const empty = !tasks.some((each) => each.nodeId === task.nodeId && isBefore(each, task))
+      return [{ task: task.id, node: before.nodeId, empty }]
+    })
+}
+
+/** A global service gets tasks only on eligible nodes. With no eligible node, it looks as if it were stopped. */
+function checkNoEligibleNode(
+  { mode, health, constraints }: Service,
+  nodes: ReadonlyMap<string, SwarmNode>,
+): Service['reason'] {
+  if (mode.kind !== 'global' || health !== 'stopped' || constraints.length === 0) return null
+  if (eligibleNodes(nodes.values(), constraints).length > 0) return null
+  return { plain: `No node meets its constraints (${constraints.join(', ')})`, engine: null }
+}
+
+function countReplicas(service: Service, tasks: readonly Task[], context: EvaluationContext): Service {
+  const { mode } = service
+  const slots = new Map([...Map.groupBy(tasks, getSlotKey)].map(([slot, slotTasks]) => [slot, newestFirst(slotTasks)]))
+  const done = new Set(findCompletedTasks(service, tasks).map(getSlotKey))
+  const isWanted = (slotTasks: readonly Task[]): boolean => isNodeWanted(slotTasks, context)
+  const completed = mode.kind === 'replicated' ? Math.min(done.size, mode.replicas) : done.size
+  const open = [...slots].filter(
+    ([slot, slotTasks]) => !done.has(slot) && (mode.kind === 'global' ? isWanted(slotTasks) : !isScaledAway(slotTasks)),
+  )
+  const desired = mode.kind === 'replicated' ? mode.replicas - completed : open.length
+  const runs = ([, slotTasks]: readonly [string, readonly Task[]]): boolean =>
+    slotTasks.some((task) => task.phase === 'running')
+  const running = Math.min(desired, open.filter(runs).length)
+  const missing = desired - running
+  const late = open.filter((slot) => !runs(slot) && isOverdue(slot[1], service, context)).length
+  // A slot without a task has been waiting since the last service update.
+  const unseen = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
+  const isUnseenLate = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
+  return {
+    ...service,
+    running,
+    desired,
+    completed,
+    overdue: Math.min(missing, late + (isUnseenLate ? unseen : 0)),
+  }
+}
+
+const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
+  [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
+
+/** False for a slot on a down node, because Docker refills it. */
+const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
+
+/** Whether a global service should run on the node of these tasks. */
+function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boolean {
+  if (tasks.some(({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending'))
+    return true
+  const [newest] = tasks
+  const node = nodes.get(newest?.nodeId ?? '')
+  const takesTasks = node !== undefined && node.state !== 'down' && node.availability !== 'drain'
+  return takesTasks && (newest?.phase === 'failed' || newest?.phase === 'complete')
+}
+
+/** How long a replica may take to start or restart before it counts as missing. */
+const START_GRACE_MS = 30_000
+/** "No suitable node" may be temporary while other tasks are moving. */
+const PLACEMENT_GRACE_MS = 5_000
+const PULL_GRACE_MS = 10 * 60_000
+/** This many consecutive failures end the grace period early. */
+const MAX_START_FAILURES = 4
+
+/** @param slotTasks the tasks of a slot that has no running task, newest first */
+function isOverdue(slotTasks: readonly Task[], service: Service, { now }: EvaluationContext): boolean {
+  const [newest] = slotTasks
+  if (newest === undefined) return true
+  // The task was shut down or lost with its node. Docker replaces it immediately unless restarts are off.
+  if (newest.phase === 'ended') return service.restart === 'none'
+  const lastGood = slotTasks.findIndex(
+    (task) => task.phase === 'ended' || (task.phase !== 'pending' && ranPastStartup(task)),
+  )
+  const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
+  const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
+  // If the last task ran for a while, the wait started when it exited.
+  const waited = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
+  if (newest.phase === 'pending' && newest.error !== null) return waited > PLACEMENT_GRACE_MS
+  if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)
+    return true
+  if (newest.state === 'preparing') return waited > PULL_GRACE_MS
+  return waited > START_GRACE_MS + service.healthCheckMs
+}
+
+/** It is normal for a job to have nothing running between two tasks or during an image pull. */
+function countOverdueJobTasks({ desired, running, updatedAt }: Service, tasks: readonly Task[], now: number): number {
+  const missing = Math.max(0, desired - running)
+  const done = tasks.filter(({ phase }) => phase === 'complete').map(({ since }) => Date.parse(since))
+  const lastStep = Math.max(Date.parse(updatedAt), ...done)
+  if (now - lastStep < START_GRACE_MS) return 0
+  const coming = tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
+  const isStuck = tasks.some(
+    ({ phase, error, createdAt }) =>
+      (phase === 'failed' && Date.parse(createdAt) >= lastStep) || (phase === 'pending' && error !== null),
+  )
+  return isStuck || coming.length < missing ? missing : 0
+}
+
+const ranPastStartup = (task: Task): boolean =>
+  (task.phase === 'failed' || task.phase === 'complete') &&
+  Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS
+
+/**
+ * Docker pauses an update when a task exits early, even successfully. If all new tasks have completed, the
+ * update is effectively finished.
+ */
+function isUpdateOver(service: Service, tasks: readonly Task[]): boolean {
+  const { update, desired, completed } = service
+  if (update.state !== 'paused' || desired > 0 || completed === 0) return false
+  const startedAt = Date.parse(update.startedAt ?? '')
+  return findCompletedTasks(service, tasks).every(({ createdAt }) => Date.parse(createdAt) >= startedAt)
+}

@@ -1,0 +1,66 @@
+// Health findings about packet loss between nodes. Routes that share a node are grouped, so that one blocked
+// port does not produce a finding for every other node.
+import type { HealthReason } from '../../../../shared/model/cluster.ts'
+import type { BrokenRoute } from '../../../../shared/model/networkTest.ts'
+import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
+import type { ClusterState } from '../clusterState.ts'
+
+type NetworkFinding = Pick<HealthReason, 'kind' | 'text' | 'because' | 'evidence' | 'remedy' | 'action' | 'link'>
+
+const MAX_NAMES = 3
+
+export function networkFindings({
+  brokenRoutes = [],
+  nodes,
+  services,
+  tasks,
+}: Pick<ClusterState, 'brokenRoutes' | 'nodes' | 'services' | 'tasks'>): NetworkFinding[] {
+  // Packet loss is expected if a node is down.
+  const routes = brokenRoutes.filter(({ from, to }) => [from, to].every((id) => nodes.get(id)?.state === 'ready'))
+  const count = (key: (route: BrokenRoute) => string) => Map.groupBy(routes, (route) => `${route.label} ${key(route)}`)
+  const [into, outOf] = [count(({ to }) => to), count(({ from }) => from)]
+  const groups = Map.groupBy(routes, (route) => {
+    const inbound = into.get(`${route.label} ${route.to}`)?.length ?? 0
+    const outbound = outOf.get(`${route.label} ${route.from}`)?.length ?? 0
+    return outbound > inbound ? `from ${route.from} ${route.label}` : `to ${route.to} ${route.label}`
+  })
+  const nameOf = (id: string): string => nodes.get(id)?.hostname ?? id
+  return [...groups].flatMap(([key, group]): NetworkFinding[] => {
+    const [first] = group
+    if (first === undefined) return []
+    const isSender = key.startsWith('from ')
+    const id = isSender ? first.from : first.to
+    const others = group.map((route) => nameOf(isSender ? route.to : route.from))
+    const named = others.length > MAX_NAMES ? `${others.length} other nodes` : others.join(' and ')
+    const [port = '', proto = ''] = first.label.split('/')
+    const portLabel = `${proto.toUpperCase()} ${port}`
+    const affected = [
+      ...new Set(
+        findUnreachableServices(group, services.values(), tasks.values()).flatMap(({ from, to }) => [from, ...to]),
+      ),
+    ]
+    const shown = affected.slice(0, MAX_NAMES).join(', ')
+    const breaks =
+      affected.length === 0
+        ? ''
+        : `; this breaks ${shown}${affected.length > MAX_NAMES ? ` and ${affected.length - MAX_NAMES} more` : ''}`
+    const [cause = ''] = first.reason.split('. ', 1)
+    const remedy = first.remedies[0]
+    return [
+      {
+        kind: 'networkBroken',
+        text: isSender
+          ? `${nameOf(id)} cannot reach ${named} on ${portLabel}`
+          : `${nameOf(id)} gets no packets from ${named} on ${portLabel}`,
+        because: `${cause.replace(/\.$/, '')}${breaks}`,
+        evidence: first.rule === '' ? null : first.rule,
+        remedy:
+          remedy === undefined
+            ? `Open ${portLabel} between these nodes. See Nodes ▸ Network test for details.`
+            : `${remedy.label}: ${remedy.commands.join('; ')}`,
+        action: null,
+        link: { kind: 'node', id, name: nameOf(id) },
+      },
+    ]
+  })
+}

@@ -1,0 +1,147 @@
+// Translates the many different Docker errors for failed or rejected tasks into plain language.
+import type { PublishedPort } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import { parseMountFailure, mountRemedy } from './mountFailure.ts'
+import { withoutDigest } from '../../../../shared/text/strings.ts'
+
+export interface FailureContext {
+  /** The hostname of the task's node, if known. */
+  readonly node: string | null
+  readonly ports: readonly PublishedPort[]
+}
+
+/** A task that exits this soon after its creation counts as failing at startup. */
+const EARLY_EXIT_MS = 15_000
+
+/** Returns one capitalized clause without a period. @param task a task that exited unexpectedly */
+export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
+  const error = task.error ?? ''
+  const on = node === null ? '' : ` on ${node}`
+  if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops it'
+  if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
+
+  const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
+  if (path !== undefined) return `A mount fails: ${path} does not exist${on}`
+  const mount = parseMountFailure(error)
+  if (mount !== null) {
+    const which = mount.volume === null ? 'A volume' : `The volume ${mount.volume}`
+    return `${which} cannot be mounted${on}: ${mount.cause}`
+  }
+  if (/invalid mount config|error while mounting|failed to mount|mount.*failed|VolumeDriver/i.test(error)) {
+    return `A mount fails${on}`
+  }
+  if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
+    const number = /:(\d{1,5})(?:\b|$)/.exec(error)?.[1]
+    const known = ports.some((port) => String(port.published) === number)
+    return known ? `Port ${number} is already in use${on}` : `A published port is already in use${on}`
+  }
+  if (/executable file not found|exec: .*no such file|exec format error/i.test(error)) {
+    const command = /exec: \\?"([^"\\]+)\\?"/.exec(error)?.[1]
+    if (/exec format error/i.test(error)) return `Its executable is built for the wrong CPU architecture${on}`
+    return command === undefined
+      ? 'Its command is not in the image'
+      : `Its command ${command} is not in the image`
+  }
+  if (/permission denied/i.test(error) && /exec/i.test(error)) return 'Its command is not executable'
+  if (/network .*(?:not found|could not|no available)/i.test(error)) return `Its network is not ready${on}`
+  if (/(?:secret|config) .*not found|invalid .*(?:secret|config) reference/i.test(error)) {
+    return 'A secret or config it uses is missing'
+  }
+  if (/no space left on device/i.test(error)) return `The disk is full${on}`
+  const startFailure = describeStartFailure(error)
+  if (startFailure !== null) return startFailure
+  // Rely on the message from Docker or the kernel, because exit code 137 also has other causes.
+  if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${on}`
+  return describeExit(task, error, on)
+}
+
+/** Extracts the cause from a container start error. Null for any other error. */
+function describeStartFailure(error: string): string | null {
+  const user = /unable to find (user|group) ([^\s:]+)/i.exec(error)
+  if (user !== null) return `The image has no ${user[1]?.toLowerCase()} ${user[2]}`
+  const log = /(?:initialize|create) logging driver: (.+)$/is.exec(error)?.[1]
+  if (log !== undefined) return `Its log driver cannot start (${log.trim()})`
+  const sysctl = /sysctl "?([\w./-]+)"?/i.exec(error)?.[1] ?? /open \/proc\/sys\/([\w./-]+)/.exec(error)?.[1]
+  if (sysctl !== undefined) return `The sysctl ${sysctl.replaceAll('/', '.')} cannot be set`
+  if (/trying to mount a directory onto a file/i.test(error)) {
+    const path = /\bat "([^"]+)"/.exec(error)?.[1] ?? / to rootfs at "?([^\s":]+)/.exec(error)?.[1]
+    const where = path === undefined ? '' : ` at ${path}`
+    return `A config, secret or bind mount${where} puts a file over a folder, or a folder over a file`
+  }
+  if (!/^starting container failed|failed to create (?:shim )?task/i.test(error)) return null
+  const cause = error
+    .replace(
+      /^.*(?:error during container init|unable to start container process|OCI runtime create failed|failed to create (?:shim )?task(?: for container)?|starting container failed): /is,
+      '',
+    )
+    .replace(/: unknown$/, '')
+  return `The container cannot start: ${cause}`
+}
+
+/** Conventional exit codes, common to all shells and runtimes. */
+const exitCauses: Readonly<Record<string, string>> = {
+  126: 'the command cannot be executed',
+  127: 'command not found',
+  132: 'illegal instruction',
+  134: 'aborted',
+  137: 'killed',
+  139: 'segmentation fault',
+  143: 'terminated',
+  // Docker also reports this code for a container that it finds dead at startup.
+  255: 'or its node restarted',
+}
+
+/** As in `exit 137 (killed)`. Null if the task has no exit code. */
+export function formatExitCode(task: Pick<Task, 'error' | 'exitCode'>): string | null {
+  const code =
+    /non-zero exit \((\d+)\)/.exec(task.error ?? '')?.[1] ??
+    (task.exitCode === null ? null : String(task.exitCode))
+  if (code === null) return null
+  const cause = exitCauses[code]
+  return `exit ${code}${cause === undefined ? '' : ` (${cause})`}`
+}
+
+function describeExit(task: Task, error: string, on: string): string {
+  const isEarly = Date.parse(task.since) - Date.parse(task.createdAt) < EARLY_EXIT_MS
+  const exit = formatExitCode(task)
+  if (task.state === 'complete') return 'Its command exits on its own (exit code 0)'
+  if (exit !== null && exit !== 'exit 0' && task.state === 'failed') {
+    return `Exits with code ${exit.slice('exit '.length)}${isEarly ? ' right after start' : ''}`
+  }
+  if (error !== '') return `It cannot run${on}: ${error}`
+  return task.state === 'rejected' ? `The task is rejected${on}` : `It fails${on}`
+}
+
+/** What to do about a failure, in one or two sentences. */
+export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): string {
+  const error = task.error ?? ''
+  if (task.phase === 'complete') {
+    return 'Give it a command that keeps running. If it should run only once, create a job, or set its restart condition to on-failure.'
+  }
+  if (/unhealthy container/i.test(error)) {
+    return 'Run the health check in the container to see its output, or set a longer start period.'
+  }
+  if (isPullFailure(error)) {
+    return 'Check the image name and tag, and that the nodes can pull the image. A private registry needs credentials.'
+  }
+  if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
+    return 'Publish a different port, or stop the process that uses this port.'
+  }
+  if (/bind source path does not exist/i.test(error)) {
+    return 'Create the folder on every node that may run it, or use a volume.'
+  }
+  if (/logging driver/i.test(error)) return 'Check the address and options of the log driver.'
+  if (/non-zero exit \(132\)/.test(error)) {
+    return 'The image needs processor features that this node lacks. MongoDB needs AVX or ARMv8.2. Use another node, or give the virtual machine the host’s processor type.'
+  }
+  if (/non-zero exit \(137\)/.test(error)) {
+    return 'It may have exceeded its memory limit or the memory of its node. Check its last log lines.'
+  }
+  if (/non-zero exit|^$/.test(error)) return 'Check its last log lines to see why it exited.'
+  return mountRemedy(error) ?? 'Correct this setting and update the service.'
+}
+
+const isPullFailure = (error: string): boolean =>
+  /no such image|pull access denied|manifest (?:for|unknown)|repository does not exist|failed to resolve reference|error pulling image|no matching manifest|(?:pull|image).*(?:unauthorized|not found)/i.test(
+    error,
+  )

@@ -1,0 +1,75 @@
+// Detects a Docker bug that breaks overlay networking on a node (seen with 20.10, 26.1 and 28.5). It can occur
+// when swarm mode starts a second time in one daemon process: after an unlock or a forced new cluster. The
+// old network agent then shuts down after the new start instead of before it. The node is ready, but cannot
+// create overlay networks, and its containers cannot reach other nodes. Only restarting Docker fixes it;
+// joining another swarm does not.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../docker/engine.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { readMembership } from '../docker/membership.ts'
+import { listNetworks } from './read/networks.ts'
+import { list, parseRecord } from '../docker/fieldSchemas.ts'
+import { waitUntil } from '../jobs/waitUntil.ts'
+
+/** A node normally joins the overlay networks 100 ms after an unlock, but later on a busy host. */
+const OVERLAY_JOIN_TIMEOUT_MS = 6000
+const POLL_INTERVAL_MS = 200
+
+/** Each restart needs another unlock, which can trigger the bug again (observed in two of five unlocks). */
+export const MAX_DOCKER_RESTARTS = 6
+
+const peersRecord = z.object({ Peers: list(z.unknown()) })
+
+/**
+ * Whether overlay networking is broken on a node. Inspects the ingress network, in which every node should be
+ * a peer. False if the swarm has no ingress network. Errors: `link.lost`, `docker.*`, `cancelled`.
+ * @param timeoutMs how long to wait for the node to become a peer
+ */
+export async function lacksOverlays(
+  engine: Engine,
+  signal: AbortSignal,
+  timeoutMs = OVERLAY_JOIN_TIMEOUT_MS,
+): Promise<boolean> {
+  const isPeer = await waitUntil({
+    read: () => isIngressPeer(engine, signal),
+    isDone: Boolean,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs,
+    signal,
+  })
+  return isPeer === false
+}
+
+/** Null if there is no ingress network. A restarted manager may not have synced it yet. */
+async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boolean | null> {
+  const mesh = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)
+  if (mesh === undefined) return null
+  const about = 'the ingress network'
+  try {
+    const raw = await requestJson(engine, { path: `/networks/${encodeURIComponent(mesh.id)}`, about }, signal)
+    return parseRecord(peersRecord, raw, about).Peers.length > 0
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return null
+    throw error
+  }
+}
+
+export const overlaysHint =
+  'This Docker bug can occur after unlocking a swarm or forcing a new cluster. Restart Docker on the node, unlock it if needed, and check again.'
+
+/**
+ * Replaces the error from POST /networks/create if the node has this bug. Docker's own errors are misleading:
+ * that it is not in a swarm (20.10), or `no VNI provided` (28.5).
+ */
+export async function explainOverlayError(engine: Engine, error: unknown, signal: AbortSignal): Promise<unknown> {
+  if (!(error instanceof AppError)) return error
+  try {
+    const { name, state, manager } = await readMembership(engine, signal)
+    if (state !== 'active' || !manager || !(await lacksOverlays(engine, signal, 0))) return error
+    const message = `${name} is a swarm manager, but Docker cannot create overlay networks there.`
+    return new AppError('engine.failed', message, { hint: overlaysHint, cause: error })
+  } catch {
+    return error
+  }
+}

@@ -1,0 +1,99 @@
+// Reads the tasks of several services. Shared by the feed and by one-off reads.
+import { AppError } from '../../../../shared/errors.ts'
+import { recordOf, textOf } from '../../../../shared/util/json.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { requestItems } from '../../docker/readRequests.ts'
+import { normalizeTask } from '../records/taskRecord.ts'
+import { newestFirst } from '../taskOrder.ts'
+
+type ServiceRef = Pick<Service, 'id' | 'name' | 'mode'>
+type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
+type Items = AsyncIterable<readonly unknown[]>
+
+/** The filter is part of the URL, and Docker limits its length. */
+const IDS_PER_REQUEST = 40
+/** With more services, one request for all tasks is cheaper than batches. */
+export const MAX_BATCHED_SERVICES = 3 * IDS_PER_REQUEST
+const request = { path: '/tasks', about: 'the tasks' }
+
+export const requestAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items> =>
+  requestItems(engine, request, signal)
+
+/**
+ * The tasks of several services, each list by slot and newest first in it. GET /tasks with filter `service`.
+ * A service that has no tasks or no longer exists gets an empty list.
+ * @param maxBatched with more services than this, all tasks are requested at once
+ */
+export async function listTasksOf(
+  engine: Engine,
+  services: readonly ServiceRef[],
+  nodes: Nodes,
+  signal: AbortSignal,
+  maxBatched = MAX_BATCHED_SERVICES,
+): Promise<Map<string, Task[]>> {
+  const byId = new Map(services.map((service) => [service.id, service]))
+  const items =
+    byId.size > maxBatched
+      ? await requestAllTasks(engine, signal)
+      : inBatches(engine, 'service', [...byId.keys()], signal)
+  return await tasksByService(items, byId, nodes)
+}
+
+/** Ids of the services that have, or had, a task on these nodes. GET /tasks with filter `node`. */
+export async function findServicesOnNodes(
+  engine: Engine,
+  nodes: readonly Pick<SwarmNode, 'id'>[],
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const found = new Set<string>()
+  const ids = nodes.map(({ id }) => id)
+  for await (const items of inBatches(engine, 'node', ids, signal))
+    for (const item of items) found.add(textOf(recordOf(item)['ServiceID']))
+  found.delete('')
+  return found
+}
+
+/** Groups a streamed task list by service. */
+export async function tasksByService(
+  response: Items,
+  services: ReadonlyMap<string, ServiceRef>,
+  nodes: Nodes,
+): Promise<Map<string, Task[]>> {
+  const found = new Map<string, Task[]>([...services.keys()].map((id) => [id, []]))
+  const texts = new Map<string, string>()
+  const names = {
+    service: (id: string) => services.get(id),
+    nodeName: (id: string) => nodes.get(id)?.hostname,
+    isNodeDown: (id: string) => nodes.get(id)?.state === 'down',
+    shared: (text: string) => texts.get(text) ?? (texts.set(text, text), text),
+  }
+  for await (const items of response)
+    for (const item of items) {
+      const task = normalizeTask(item, names)
+      if (task !== null) found.get(task.serviceId)?.push(task)
+    }
+  for (const tasks of found.values()) tasks.sort(newestFirst)
+  return found
+}
+
+/** Docker rejects the whole filter if one id no longer exists, so bisect the batch to isolate that id. */
+async function* inBatches(
+  engine: Engine,
+  by: 'service' | 'node',
+  ids: readonly string[],
+  signal: AbortSignal,
+  size = IDS_PER_REQUEST,
+): Items {
+  for (let from = 0; from < ids.length; from += size) {
+    const chunk = ids.slice(from, from + size)
+    try {
+      yield* await requestItems(engine, { ...request, query: { filters: { [by]: chunk } } }, signal)
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+      if (chunk.length > 1) yield* inBatches(engine, by, chunk, signal, Math.ceil(chunk.length / 2))
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// The main process's end of a window's IPC transport. The page sends a session ID with each frame. A new ID
+// (after a reload, or after its transport was closed) starts a new transport.
+import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
+import type { Log } from '../core/deps.ts'
+import { isAppUrl } from './session.ts'
+
+const FRAME_CHANNEL = 'swarmdeck:frame'
+const CLOSED_CHANNEL = 'swarmdeck:closed'
+
+interface Session {
+  readonly id: string
+  readonly listeners: TransportListeners
+  /** Resolves once the transport is served. The page can load faster than the application. */
+  readonly served: Promise<void>
+}
+
+/** Accepts frames only from the window's main frame, and only while it shows one of Swarmdeck's pages. */
+export function acceptIpcTransports(contents: WebContents, serve: (wire: RpcTransport) => Promise<void>, log: Log): void {
+  let session: Session | null = null
+  let closedId: string | null = null
+
+  const send = (channel: string, id: string, text: string): void => {
+    if (!contents.isDestroyed()) contents.send(channel, id, text)
+  }
+  const close = (reason: string): void => {
+    if (session === null) return
+    const { id, listeners } = session
+    session = null
+    closedId = id
+    listeners.emitClose(reason)
+    send(CLOSED_CHANNEL, id, reason)
+  }
+  const open = (id: string): Session => {
+    close('a new session')
+    const listeners = new TransportListeners()
+    const served = serve({
+      send: (frame) => {
+        if (!listeners.closed) send(FRAME_CHANNEL, id, frame)
+      },
+      onMessage: (listener) => listeners.onMessage(listener),
+      onClose: (listener) => listeners.onClose(listener),
+      close: (reason = 'closed') => {
+        if (session?.id === id) close(reason)
+      },
+    })
+    return (session = { id, listeners, served })
+  }
+  const receive = ({ sender, senderFrame }: IpcMainEvent, id: unknown, frame: unknown): void => {
+    if (sender !== contents) return
+    if (senderFrame === null || senderFrame !== contents.mainFrame || !isAppUrl(senderFrame.url)) {
+      return log('warn', 'Refused an IPC frame from a foreign sender', { url: senderFrame?.url ?? null })
+    }
+    if (typeof id !== 'string' || typeof frame !== 'string') {
+      return log('warn', 'Refused an IPC frame that is not text')
+    }
+    // The frame was in flight when its transport closed. Repeat the notice in case the page missed it.
+    if (id === closedId) return send(CLOSED_CHANNEL, id, 'closed')
+    const { listeners, served } = session?.id === id ? session : open(id)
+    void served.then(() => listeners.emitMessage(frame))
+  }
+
+  // Each window adds a listener, so there is no sensible limit.
+  ipcMain.setMaxListeners(0).on(FRAME_CHANNEL, receive)
+  contents.on('did-navigate', () => close('the page was left'))
+  contents.on('render-process-gone', () => close('the page crashed'))
+  contents.once('destroyed', () => {
+    ipcMain.off(FRAME_CHANNEL, receive)
+    close('the window was closed')
+  })
+}

@@ -1,0 +1,216 @@
+// Stores alerts, alert rules and channels in the database, which the desktop app and the web server share.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import {
+  alert,
+  alertChannel,
+  alertRule,
+  NO_CLUSTER,
+  type Alert,
+  type AlertRule,
+} from '../../../shared/model/alert.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { FIRST_RELEASE_RULE_IDS, defaultAlertRules } from './defaultRules.ts'
+
+const settings = z.object({
+  rules: z.array(alertRule),
+  /** Webhook URLs are secrets and are stored separately. */
+  channels: z.array(alertChannel.omit({ usable: true })),
+  /** Ids of the default rules that were already added once, so that a removed rule does not come back. */
+  offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),
+})
+export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
+
+/** The content of an alert before it is stored. */
+export type AlertDetails = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'>
+const alertDetails = alert.pick({
+  ruleName: true,
+  severity: true,
+  text: true,
+  because: true,
+  remedy: true,
+  link: true,
+  concerns: true,
+})
+
+export interface StoredAlert {
+  /** The same for every alert about the same problem. */
+  readonly key: string
+  readonly alert: Alert
+  /** When each channel was last notified, by channel id. */
+  readonly told: Readonly<Record<string, string>>
+}
+
+export interface AlertStore {
+  settings(): AlertSettings
+  updateSettings(update: (before: AlertSettings) => AlertSettings): void
+  /** Firing alerts by key. */
+  listFiring(connectionId: string): Map<string, StoredAlert>
+  /** Alerts that were resolved in the last day and whose resolution has not yet reached every channel. */
+  listPendingResolved(connectionId: string, now: number): StoredAlert[]
+  /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
+  listRecent(connectionId: string): Alert[]
+  /** Alerts that were firing at any time after `since`, oldest first. */
+  listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
+  /** Alerts of one rule with a higher id or a later start than `mark`, oldest first. */
+  listAfter(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
+  /** Open alerts that are not muted. */
+  countOpen(connectionId: string, now: number): number
+  /** Across all clusters. 0 if there are no alerts. */
+  newestId(): number
+  /** Alerts in any cluster that fired or were resolved after `time`. */
+  listChangedSince(time: string): Alert[]
+  find(id: number): Alert | undefined
+  create(connectionId: string, key: string, details: AlertDetails, now: number): void
+  updateDetails(id: number, details: AlertDetails): void
+  /** @param shouldNotify whether the channels that received the alert also receive its resolution */
+  resolve(id: number, now: number, shouldNotify: boolean): void
+  mute(ids: readonly number[], until: string | null): void
+  /** Records when a channel was notified. Null records that it has received the resolution. */
+  markNotified(ids: readonly number[], channelId: string, at: string | null): void
+}
+
+const row = z
+  .object({
+    id: z.number(),
+    connection_id: z.string().nullable(),
+    key: z.string(),
+    since: z.string(),
+    ended_at: z.string().nullable(),
+    muted_until: z.string().nullable(),
+    document: z.string(),
+    told: z.string(),
+  })
+  .transform(({ id, connection_id, key, since, ended_at, muted_until, document, told: notifiedAt }) => ({
+    key,
+    told: z.record(z.string(), z.string()).parse(JSON.parse(notifiedAt)),
+    alert: {
+      ...alertDetails.parse(JSON.parse(document)),
+      id,
+      connectionId: connection_id ?? NO_CLUSTER,
+      since,
+      endedAt: ended_at,
+      mutedUntil: muted_until,
+    } satisfies Alert,
+  }))
+
+/** NO_CLUSTER is stored as NULL. */
+const OF_CLUSTER = "connection_id IS nullif(?, '')"
+const MAX_RESOLVED_ALERTS = 200
+const RETENTION_DAYS = 30
+const DAY_MS = 24 * 3_600_000
+
+export function createAlertStore(database: DatabaseSync): AlertStore {
+  const read = (condition: string, ...values: (string | number)[]): z.infer<typeof row>[] =>
+    withStoreErrors('read the alerts', () =>
+      database
+        .prepare(`SELECT * FROM alerts WHERE ${condition}`)
+        .all(...values)
+        .map((each) => row.parse(each)),
+    )
+  const write = (statement: string, ...values: (string | number | null)[]): number =>
+    withStoreErrors('save the alerts', () => Number(database.prepare(statement).run(...values).lastInsertRowid))
+  const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
+  const readSettings = (): AlertSettings =>
+    withStoreErrors('read the alert rules', () => {
+      const stored = database.prepare('SELECT document FROM alert_settings').get()
+      if (stored === undefined) return { rules: defaultAlertRules, channels: [] }
+      const { rules, channels, offered } = settings.parse(
+        JSON.parse(z.object({ document: z.string() }).parse(stored).document),
+      )
+      const catchAllChannels = channels
+        .map(({ id }) => id)
+        .filter((id) => rules.every((rule) => rule.channels.includes(id)))
+      const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id))
+      return { rules: [...rules, ...newDefaults.map((rule) => ({ ...rule, channels: catchAllChannels }))], channels }
+    })
+  return {
+    settings: readSettings,
+    updateSettings: (update) =>
+      void write(
+        'INSERT OR REPLACE INTO alert_settings (id, document) VALUES (1, ?)',
+        JSON.stringify({ ...update(readSettings()), offered: defaultAlertRules.map(({ id }) => id) }),
+      ),
+    listFiring: (connectionId) =>
+      new Map(read(`${OF_CLUSTER} AND ended_at IS NULL`, connectionId).map((each) => [each.key, each])),
+    listPendingResolved: (connectionId, now) =>
+      read(
+        `${OF_CLUSTER} AND ended_at > ? AND told <> '{}' AND document ->> 'endIsNews'`,
+        connectionId,
+        new Date(now - DAY_MS).toISOString(),
+      ),
+    listRecent: (connectionId) =>
+      alerts([
+        ...read(
+          '(connection_id = ? OR connection_id IS NULL) AND ended_at IS NULL ORDER BY id DESC',
+          connectionId,
+        ),
+        ...read(
+          `(connection_id = ? OR connection_id IS NULL) AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS}`,
+          connectionId,
+        ),
+      ]),
+    listHistory: (connectionId, since) =>
+      read(`${OF_CLUSTER} AND (ended_at IS NULL OR ended_at > ?) ORDER BY id`, connectionId, since),
+    listAfter: (connectionId, ruleId, { id, since }) =>
+      alerts(
+        read(
+          "(connection_id = ? OR connection_id IS NULL) AND instr(key || ' ', ?) = 1 AND (id > ? OR since > ?) ORDER BY id",
+          connectionId,
+          `${ruleId} `,
+          id,
+          since,
+        ),
+      ),
+    countOpen: (connectionId, now) =>
+      withStoreErrors('count the alerts', () =>
+        Number(
+          database
+            .prepare(
+              `SELECT count(*) AS count FROM alerts
+               WHERE ${OF_CLUSTER} AND ended_at IS NULL AND (muted_until IS NULL OR muted_until <= ?)`,
+            )
+            .get(connectionId, new Date(now).toISOString())?.['count'],
+        ),
+      ),
+    newestId: () => read('TRUE ORDER BY id DESC LIMIT 1')[0]?.alert.id ?? 0,
+    listChangedSince: (time) =>
+      alerts(read("since > ?1 OR (ended_at > ?1 AND document ->> 'endIsNews') ORDER BY id", time)),
+    find: (id) => alerts(read('id = ?', id))[0],
+    create: (connectionId, key, details, now) =>
+      void write(
+        "INSERT INTO alerts (connection_id, key, since, document) VALUES (nullif(?, ''), ?, ?, ?)",
+        connectionId,
+        key,
+        new Date(now).toISOString(),
+        JSON.stringify(details),
+      ),
+    updateDetails: (id, details) =>
+      void write('UPDATE alerts SET document = ? WHERE id = ?', JSON.stringify(details), id),
+    resolve: (id, now, shouldNotify) => {
+      const at = new Date(now).toISOString()
+      write(
+        "UPDATE alerts SET ended_at = ?, document = json_set(document, '$.endIsNews', ?) WHERE id = ?",
+        at,
+        Number(shouldNotify),
+        id,
+      )
+      write('DELETE FROM alerts WHERE ended_at < ?', new Date(now - RETENTION_DAYS * DAY_MS).toISOString())
+    },
+    mute: (ids, until) => {
+      for (const id of ids) write('UPDATE alerts SET muted_until = ? WHERE id = ?', until, id)
+    },
+    markNotified: (ids, channelId, at) => {
+      const path = `$."${channelId}"`
+      for (const id of ids) {
+        if (at === null) write('UPDATE alerts SET told = json_remove(told, ?) WHERE id = ?', path, id)
+        else write('UPDATE alerts SET told = json_set(told, ?, ?) WHERE id = ?', path, at, id)
+      }
+    },
+  }
+}
+
+export const upsertRule = (rules: readonly AlertRule[], rule: AlertRule): AlertRule[] =>
+  rules.some(({ id }) => id === rule.id)
+    ? rules.map((each) => (each.id === rule.id ? rule : each))
+    : [...rules, rule]

@@ -1,0 +1,213 @@
+// Sends alerts to channels. Handles grouping, resolutions, reminders, quiet hours and retries. Each delivered
+// message is recorded, so a retry sends only the rest.
+import { setTimeout as pause } from 'node:timers/promises'
+import { AppError } from '../../../shared/errors.ts'
+import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/model/alert.ts'
+import type { Log } from '../../core/deps.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import { owners, type Secrets } from '../../core/store/secrets.ts'
+import type { AlertStore, StoredAlert } from './alertStore.ts'
+import { callWebhook, runCommand } from './deliver.ts'
+import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './message.ts'
+
+export interface NotifierDeps {
+  readonly alertStore: Pick<AlertStore, 'settings' | 'markNotified'>
+  readonly secrets: Pick<Secrets, 'get'>
+  readonly log: Log
+  /** Uses the system proxy. */
+  readonly fetch?: typeof fetch
+}
+
+export interface ClusterAlerts {
+  readonly cluster: { readonly id: string; readonly name: string }
+  readonly firing: readonly (StoredAlert & { readonly rule: AlertRule })[]
+  /** Resolved alerts whose resolution has not yet reached every channel. */
+  readonly resolved: readonly StoredAlert[]
+}
+interface DueMessage {
+  readonly cluster: ClusterAlerts['cluster']
+  readonly state: 'firing' | 'resolved'
+  readonly notifications: readonly AlertNotification[]
+}
+interface Backoff {
+  readonly until: number
+  readonly attempts: number
+  /** Null if the channel is only rate limited. */
+  readonly failure: { readonly clusterId: string; readonly error: AppError } | null
+}
+export type Channel = Omit<AlertChannel, 'usable'>
+
+const HOUR_MS = 3_600_000
+/** Doubles after each further failure. */
+const INITIAL_BACKOFF_MS = 60_000
+const MAX_BACKOFF_MS = 15 * 60_000
+/** Slack accepts one message per second. */
+const SEND_INTERVAL_MS = 1_100
+/** An outage raises its alerts gradually, so they are sent once no new alert has fired for this long. */
+const GROUP_WAIT_MS = 10_000
+/** Measured from the first alert of a group. */
+const MAX_GROUP_WAIT_MS = 30_000
+/** How long a resolved alert waits for others to resolve. */
+const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
+/** A retry is shorter, in case the message was rejected for its length. */
+const RETRY_TEXT_LENGTH = 500
+
+/** Whether to wait for more alerts before sending the ones that fired at these times. */
+export function isStillGrouping(times: readonly number[], now: number): boolean {
+  const ages = times.map((time) => Math.abs(now - time))
+  return ages.length > 0 && Math.min(...ages) < GROUP_WAIT_MS && Math.max(...ages) < MAX_GROUP_WAIT_MS
+}
+
+export class Notifier {
+  readonly #deps: NotifierDeps
+  /** By channel id. */
+  readonly #backoffs = new Map<string, Backoff>()
+  /** Ids of channels with a delivery in progress. */
+  readonly #busy = new Set<string>()
+
+  constructor(deps: NotifierDeps) {
+    this.#deps = deps
+  }
+
+  /** Sends each channel its new alerts, resolutions and due reminders. */
+  notify(all: readonly ClusterAlerts[], now: number): void {
+    for (const channel of this.#deps.alertStore.settings().channels) {
+      if (this.#busy.has(channel.id) || now < (this.#backoffs.get(channel.id)?.until ?? 0)) continue
+      const due = all.flatMap((each) => findDueMessages(each, channel, now))
+      if (due.length === 0) continue
+      this.#busy.add(channel.id)
+      this.#send(channel, due, now)
+        .catch((error: unknown) =>
+          this.#deps.log('error', 'The delivery of alerts could not be recorded', { error: String(error) }),
+        )
+        .finally(() => this.#busy.delete(channel.id))
+    }
+  }
+
+  /** The channels that failed to receive this cluster's alerts. */
+  failures(clusterId: string): { readonly channel: Channel; readonly error: AppError }[] {
+    return this.#deps.alertStore.settings().channels.flatMap((channel) => {
+      const failure = this.#backoffs.get(channel.id)?.failure ?? null
+      return failure?.clusterId === clusterId ? [{ channel, error: failure.error }] : []
+    })
+  }
+
+  /** @throws AppError `alert.undelivered` */
+  async test(channelId: string): Promise<string> {
+    const channel = this.#deps.alertStore.settings().channels.find(({ id }) => id === channelId)
+    if (channel === undefined) throw new AppError('engine.notFound', 'This channel no longer exists.')
+    const text = 'This is a test alert from Swarmdeck.'
+    const url = channel.page === '' ? null : channel.page
+    const response = await this.#deliver(channel, {
+      cluster: '',
+      state: 'test',
+      text,
+      url,
+      alerts: [],
+      total: 0,
+    })
+    this.resetBackoff(channelId)
+    return response
+  }
+
+  resetBackoff(channelId: string): void {
+    this.#backoffs.delete(channelId)
+  }
+
+  /** The command or webhook URL. Null if the URL is not available to this process. */
+  address({ id, kind, target }: Pick<Channel, 'id' | 'kind' | 'target'>): string | null {
+    return kind === 'command' ? target : this.#deps.secrets.get(owners.alertChannel(id))
+  }
+
+  async #send(channel: Channel, all: readonly DueMessage[], now: number): Promise<void> {
+    for (const [index, { cluster, state, notifications }] of all.entries()) {
+      if (index > 0) await pause(SEND_INTERVAL_MS)
+      const failure = this.#backoffs.get(channel.id)?.failure ?? null
+      const maxLength = failure === null ? MAX_TEXT_LENGTH : RETRY_TEXT_LENGTH
+      try {
+        await this.#deliver(channel, buildMessage(state, notifications, { cluster, page: channel.page }, maxLength))
+      } catch (thrown) {
+        return this.#backOff(channel, cluster.id, toAppError(thrown, `Notifying ${channel.name}`), now)
+      }
+      this.#backoffs.delete(channel.id)
+      const at = state === 'firing' ? new Date(now).toISOString() : null
+      this.#deps.alertStore.markNotified(
+        notifications.map(({ alert }) => alert.id),
+        channel.id,
+        at,
+      )
+    }
+  }
+
+  #backOff({ id, name }: Channel, clusterId: string, error: AppError, now: number): void {
+    const { attempts: before = 0, failure = null } = this.#backoffs.get(id) ?? {}
+    const attempts = before + 1
+    const waitMs = error.details?.['waitMs']
+    // Rate limiting counts as a failure only if it persists.
+    if (typeof waitMs === 'number' && waitMs <= INITIAL_BACKOFF_MS && attempts < 5) {
+      this.#backoffs.set(id, { until: now + waitMs, attempts, failure })
+      return
+    }
+    const delayMs = typeof waitMs === 'number' ? waitMs : Math.min(INITIAL_BACKOFF_MS * 2 ** (attempts - 1), MAX_BACKOFF_MS)
+    this.#backoffs.set(id, { until: now + delayMs, attempts, failure: { clusterId, error } })
+    this.#deps.log('warn', 'An alert could not be delivered', { channel: name, error: error.message })
+  }
+
+  async #deliver(channel: Channel, message: Message): Promise<string> {
+    const address = this.address(channel)
+    if (address === null) throw missingAddressError(channel)
+    return channel.kind === 'webhook'
+      ? callWebhook(address, message, this.#deps.fetch)
+      : runCommand(address, message)
+  }
+}
+
+export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =>
+  new AppError('alert.undelivered', `The address of ${name} was not saved when Swarmdeck closed.`, {
+    hint: `Edit ${name} on the Alerts page and enter its address again.`,
+  })
+
+/** Returns at most one firing and one resolved message. */
+function findDueMessages({ cluster, firing, resolved }: ClusterAlerts, channel: Channel, now: number): DueMessage[] {
+  const subscribed = firing.filter(
+    ({ rule, alert }) => rule.channels.includes(channel.id) && !isQuiet(channel.quiet, alert, now),
+  )
+  const unsent = subscribed.filter(({ told }) => told[channel.id] === undefined).map(({ alert }) => ({ alert }))
+  const reminders = subscribed.flatMap(({ rule, alert, told }) => {
+    const last = told[channel.id]
+    const isDue =
+      last !== undefined && rule.remindHours > 0 && now - Date.parse(last) >= rule.remindHours * HOUR_MS
+    return isDue ? [{ alert, isReminder: true }] : []
+  })
+  const resolutions = resolved.flatMap(({ alert, told }) =>
+    told[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
+  )
+  const oldestEnd = Math.min(...resolutions.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
+  const isLast = firing.every(({ told }) => told[channel.id] === undefined)
+  const isFiring =
+    unsent.length + reminders.length > 0 &&
+    !isStillGrouping(
+      unsent.map(({ alert }) => Date.parse(alert.since)),
+      now,
+    )
+  return [
+    ...(isFiring ? [{ cluster, state: 'firing' as const, news: [...unsent, ...reminders] }] : []),
+    ...(resolutions.length > 0 && (isLast || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
+      ? [{ cluster, state: 'resolved' as const, news: resolutions }]
+      : []),
+  ]
+}
+
+/** Quiet hours are in this computer's local time. */
+export function isQuiet(
+  quiet: QuietHours | null,
+  { severity }: Pick<Alert, 'severity'>,
+  now: number,
+): boolean {
+  if (quiet === null || (quiet.exceptCritical && severity === 'critical')) return false
+  const date = new Date(now)
+  const time = `${String(date.getHours()).padStart(2, '0')}:${String(date.getMinutes()).padStart(2, '0')}`
+  return quiet.from <= quiet.to
+    ? time >= quiet.from && time < quiet.to
+    : time >= quiet.from || time < quiet.to
+}

@@ -1,0 +1,151 @@
+// The configured always-on host and its SSH connection, which opens on first use and reopens after a failure.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
+import { endpoint as anyEndpoint, type Endpoint } from '../../../shared/model/connection.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import type { Core } from '../../core/core.ts'
+import { shuttingDown } from '../../core/jobs/runningWork.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { splitEndpoint, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { owners } from '../../core/store/secrets.ts'
+import { connectRemoteHost, withDeadline, type RemoteHost } from './remoteHost.ts'
+
+interface ConfiguredHost {
+  readonly name: string
+  readonly endpoint: Endpoint
+}
+interface Connected {
+  readonly host: Pick<Host, 'address' | 'close'>
+  readonly remote: RemoteHost
+}
+
+const row = z.object({ name: z.string(), endpoint: z.string() })
+const CONNECT_TIMEOUT_MS = 30_000
+const STATUS_TIMEOUT_MS = 8_000
+
+export async function readStatus(remote: RemoteHost): Promise<NonNullable<AlwaysOnHost['running']>> {
+  const { version, since } = await withDeadline(remote, STATUS_TIMEOUT_MS).client.app.info()
+  return { version, since }
+}
+
+export class HostConnection {
+  readonly #core: Pick<Core, 'deps' | 'store' | 'openHost'>
+  #connected: Promise<Connected> | null = null
+  #isDisposed = false
+
+  constructor(core: Pick<Core, 'deps' | 'store' | 'openHost'>) {
+    this.#core = core
+  }
+
+  chosen(): ConfiguredHost | null {
+    return withStoreErrors('read the always-on host', () => {
+      const found = this.#core.store.database.prepare('SELECT name, endpoint FROM always_on_host').get()
+      if (found === undefined) return null
+      const { name, endpoint } = row.parse(found)
+      return { name, endpoint: anyEndpoint.parse(JSON.parse(endpoint)) }
+    })
+  }
+
+  /** Errors: `engine.notFound` */
+  require(): ConfiguredHost {
+    const chosen = this.chosen()
+    if (chosen !== null) return chosen
+    throw new AppError('engine.notFound', 'No always-on host is configured.', {
+      hint: 'Choose one in Settings.',
+    })
+  }
+
+  /** Runs `task` a second time if an open connection turns out to be broken. Errors: see `require` and `connect`. */
+  async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
+    for (let isRetry = false; ; isRetry = true) {
+      if (this.#isDisposed) throw shuttingDown()
+      // The host may have been changed or forgotten since the first attempt.
+      const { endpoint } = this.require()
+      const wasOpen = this.#connected !== null
+      const secrets = this.#core.store.secrets.forEndpoint(owners.alwaysOn, endpoint)
+      const used = (this.#connected ??= this.connect(endpoint, secrets))
+      // Another caller may have opened the next connection already.
+      const drop = () => (this.#connected === used ? this.close() : undefined)
+      const { remote } = await used.catch(async (error: unknown) => {
+        await drop()
+        throw error
+      })
+      try {
+        return await task(remote)
+      } catch (error) {
+        const isBroken = !(error instanceof AppError) || error.code === 'rpc.disconnected'
+        if (isBroken) await drop()
+        if (!isBroken || !wasOpen || isRetry) throw error
+      }
+    }
+  }
+
+  /** Errors: `host.otherVersion` */
+  async requireSameVersion(remote: RemoteHost): Promise<RemoteHost> {
+    const { version } = await readStatus(remote)
+    const localVersion = this.#core.deps.version
+    if (version === localVersion) return remote
+    throw new AppError(
+      'host.otherVersion',
+      `${remote.name} runs Swarmdeck ${version}, but this computer runs ${localVersion}.`,
+    )
+  }
+
+  /** Errors: `ssh.*`, `host.*`, `port.closed`, `timeout` */
+  async connect(endpoint: Endpoint, secrets: EndpointSecrets): Promise<Connected> {
+    const host = this.#core.openHost(endpoint, secrets)
+    const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
+    try {
+      return { host, remote: await connectRemoteHost(host, signal) }
+    } catch (error) {
+      await host.close()
+      if (!signal.aborted) throw error
+      throw new AppError('timeout', `${host.address} is not responding.`, { cause: error })
+    }
+  }
+
+  /** Saves the host only after it has responded. */
+  async attach(input: Endpoint): Promise<AlwaysOnHost> {
+    const { database, secrets } = this.#core.store
+    const { endpoint, hops, sudo } = splitEndpoint(input)
+    const known = secrets.forEndpoint(owners.alwaysOn, endpoint)
+    const isSame = JSON.stringify(this.chosen()?.endpoint) === JSON.stringify(endpoint)
+    const credentials = {
+      hops: hops.map((secret, hop) => secret ?? (isSame ? (known.hops[hop] ?? null) : null)),
+      sudo: sudo ?? (isSame ? (known.sudo ?? null) : null),
+    }
+    const next = await this.connect(endpoint, credentials)
+    await this.close()
+    this.#connected = Promise.resolve(next)
+    const { name } = next.remote
+    withStoreErrors('save the always-on host', () =>
+      database
+        .prepare('INSERT OR REPLACE INTO always_on_host VALUES (1, ?, ?)')
+        .run(name, JSON.stringify(endpoint)),
+    )
+    secrets.forgetAll(owners.alwaysOn)
+    await secrets.saveAll(owners.alwaysOn, credentials)
+    return { name, address: next.host.address, endpoint, running: await readStatus(next.remote), error: null }
+  }
+
+  async detach(): Promise<void> {
+    const { database, secrets } = this.#core.store
+    withStoreErrors('forget the always-on host', () => database.prepare('DELETE FROM always_on_host').run())
+    secrets.forgetAll(owners.alwaysOn)
+    await this.close()
+  }
+
+  dispose(): Promise<void> {
+    this.#isDisposed = true
+    return this.close()
+  }
+
+  async close(): Promise<void> {
+    const before = this.#connected
+    this.#connected = null
+    const open = await before?.catch(() => null)
+    open?.remote.close()
+    await open?.host.close()
+  }
+}

@@ -1,0 +1,44 @@
+// Deploys the latest commit of an app's repository unattended, using the saved settings.
+import { action, type Action } from '../../../shared/actions/index.ts'
+import type { App } from '../../../shared/model/app.ts'
+import type { BuildContext, ExpiringStore } from '../images/index.ts'
+import type { GitDeps } from '../../core/git/cloneGit.ts'
+import { inspectSource } from './inspectSource.ts'
+
+export interface DeployLatestCommitDeps {
+  readonly git: GitDeps
+  readonly contexts: ExpiringStore<BuildContext>
+  readonly run: (action: Action) => Promise<unknown>
+}
+
+/** @param dockerfile a custom Dockerfile saved with the app, which overrides the detected one */
+export const toBuildFields = (
+  { commit, subject, plan }: Omit<Awaited<ReturnType<typeof inspectSource>>, 'context'>,
+  dockerfile: App['dockerfile'],
+) => ({
+  commit,
+  subject: subject.slice(0, 500),
+  type: plan.type,
+  dockerfile: dockerfile ?? plan.dockerfile,
+  keepsDockerfile: dockerfile !== undefined,
+})
+
+/** Resolves once the deploy has started. Throws `git.*`, or `engine.conflict` if it is already being deployed. */
+export async function deployLatestCommit(
+  { name, source, type, dockerfile, port }: App,
+  { git, contexts, run }: DeployLatestCommitDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const found = await inspectSource(source, { type, port }, git, signal)
+  await run(
+    action.parse({
+      kind: 'app.deploy',
+      app: name,
+      source,
+      context: contexts.add(found.context),
+      ...toBuildFields(found, dockerfile),
+      port,
+      automatic: true,
+    }),
+  )
+}

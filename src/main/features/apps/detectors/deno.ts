@@ -1,0 +1,193 @@
+// Detects Deno servers and static sites.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { tryParseJsonc } from '../../../core/platform/tryParseJson.ts'
+import {
+  lines,
+  readPinnedVersion,
+  findListenPort,
+  run,
+  cmdInstruction,
+  parseError,
+  type AppFolder,
+  type Detect,
+  type Detected,
+} from './detect.ts'
+import { nginxStage } from './staticSite.ts'
+
+/** Deno images have no major or minor version tags. */
+const latest = '2.8.0'
+
+/** Completes a short version, which has no image. */
+function fullVersion(version: string): string {
+  if (!/^\d+(?:\.\d+)?$/.test(version)) return version
+  if (latest.startsWith(`${version}.`)) return latest
+  if (version.includes('.')) return `${version}.0`
+  throw new AppError('input.invalid', `Deno has no image for version ${version}.`, {
+    field: 'version',
+    hint: `Enter all three numbers, as in ${latest}.`,
+  })
+}
+
+const task = z.union([
+  z.string(),
+  z.object({ command: z.string().default('') }).transform(({ command }) => command),
+])
+const config = z.object({
+  tasks: z.record(z.string(), task).default({}),
+  /** Deno also runs package.json scripts as tasks. */
+  scripts: z.record(z.string(), z.string()).default({}),
+  importMap: z.string().optional(),
+})
+
+const frameworks = [
+  [/\$fresh\/|@fresh\/core/, 'Fresh'],
+  [/"lume\//, 'Lume'],
+  [/@oak\/oak|\/x\/oak\b/, 'Oak'],
+  [/\bhono\b/, 'Hono'],
+] as const
+
+const devServerCommands = /--watch|\bdev\b|\bvite\b|\blume\b|\btask build\b/
+const entries = /^(?:(?:src|api|server)\/)?(?:main|server|app|index|mod)\.[jt]sx?$/
+const startsServer = /\bDeno\.(?:serve|listen)\b|\.listen\(|\bserve\(|\bstart\(manifest/
+
+export const deno: Detect = async (folder, overrides) => {
+  const { paths, read } = folder
+  const file = ['deno.json', 'deno.jsonc'].find((name) => paths.has(name))
+  const text = file === undefined ? '{}' : ((await read(file)) ?? '')
+  const denoConfig = config.safeParse(tryParseJsonc(text.trim() || '{}')).data
+  const packageText = (await read('package.json')) ?? ''
+  const tasks = { ...config.safeParse(tryParseJsonc(packageText)).data?.scripts, ...denoConfig?.tasks }
+  const entry = await findEntry(folder)
+  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions.
+  const isDeno = [...paths].some((path) =>
+    /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
+  )
+    ? /\bdeno (?:run|serve)\b/.test(tasks['start'] ?? '')
+    : file !== undefined ||
+      paths.has('deno.lock') ||
+      (packageText === '' && /\bDeno\./.test(entry?.text ?? ''))
+  if (!isDeno && overrides.type === undefined) return null
+  if (denoConfig === undefined) throw parseError(file ?? 'deno.json')
+
+  const importMap = denoConfig.importMap?.replace(/^\.\//, '') ?? ''
+  const dependencyText = [text, packageText, await read(importMap), entry?.text].join('\n')
+  const title = frameworks.find(([test]) => test.test(dependencyText))?.[1] ?? 'Deno'
+  const version = fullVersion(
+    overrides.version ?? (await readPinnedVersion(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
+  )
+  const build = overrides.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
+  // Installing in a workspace needs all of its members. Deno 1 installs only what the program imports.
+  const needsAllFiles = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
+  const manifestFiles = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
+    paths.has(name),
+  )
+  const installs = manifestFiles.length > 0 && !version.startsWith('1.')
+  const installsBeforeCopy = installs && !needsAllFiles && manifestFiles.every((name) => /^[\w.-]+$/.test(name))
+  const buildSteps = [
+    'WORKDIR /app',
+    installsBeforeCopy ? `COPY ${manifestFiles.join(' ')} ./` : 'COPY . .',
+    installs && `RUN deno install${packageText === '' ? '' : ' --allow-scripts'}`,
+    installsBeforeCopy && 'COPY . .',
+    build !== '' && run(build),
+  ]
+  const source = file ?? (paths.has('deno.lock') ? 'deno.lock' : '')
+  const server = title === 'Lume' ? null : await findStartCommand(folder, tasks, entry)
+  const pages = title === 'Lume' ? '_site' : /\bvite build\b/.test(tasks['build'] ?? '') ? 'dist' : null
+  const takes: Detected['takes'] = ['version', 'build', 'start']
+  const common = { title, version, build, takes }
+  if (server === null && !overrides.start) {
+    if (pages === null) return null
+    const port = overrides.port ?? 80
+    return {
+      ...common,
+      port,
+      start: '',
+      dockerfile: lines(
+        `FROM denoland/deno:${version} AS build`,
+        ...buildSteps,
+        ...nginxStage(`--from=build /app/${pages}`, port, title === 'Lume' ? 'pages' : 'app'),
+      ),
+      because: `${source || 'package.json'} that builds static pages into ${pages}`,
+    }
+  }
+  const start = overrides.start || (server?.start ?? '')
+  const command = tasks[/^deno task (\S+)$/.exec(start)?.[1] ?? ''] ?? start
+  const main = command
+    .split(' ')
+    .map((word) => word.replace(/^\.\//, ''))
+    .find((word) => /^\w[\w./-]*\.[jt]sx?$/.test(word) && paths.has(word))
+  const port =
+    overrides.port ?? findListenPort(command.replace(/--port[ =]/, 'port=')) ?? findListenPort(await read(main ?? '')) ?? 8000
+  return {
+    ...common,
+    port,
+    start,
+    dockerfile: lines(
+      `FROM denoland/deno:${version}`,
+      ...buildSteps,
+      // Otherwise URL imports would be downloaded on every start.
+      main !== undefined && `RUN deno cache ${main}`,
+      `ENV HOST=0.0.0.0 PORT=${port}`,
+      `EXPOSE ${port}`,
+      cmdInstruction(start),
+    ),
+    because: [source, server?.because].filter(Boolean).join(' with '),
+  }
+}
+
+interface Entry {
+  readonly path: string
+  readonly text: string
+}
+
+const needsDenoServe = (text: string): boolean => /^export default\b/m.test(text) && !startsServer.test(text)
+
+/** Finds the file that starts a server, preferring top-level files. */
+async function findEntry({ paths, read }: AppFolder): Promise<Entry | undefined> {
+  const files = [...paths]
+    .filter((path) => entries.test(path))
+    .toSorted((a, b) => Number(a.includes('/')) - Number(b.includes('/')) || (a < b ? -1 : 1))
+  const all = await Promise.all(files.map(async (path) => ({ path, text: (await read(path)) ?? '' })))
+  return (
+    all.find(({ text }) => startsServer.test(text)) ??
+    all.find(
+      ({ text }) =>
+        needsDenoServe(text) && /\bfetch\s*[(:]|\bHono\b/.test(text) && !/from ['"]p?react/.test(text),
+    )
+  )
+}
+
+/** Returns null if the app does not appear to have a server. */
+async function findStartCommand(
+  folder: AppFolder,
+  tasks: Readonly<Record<string, string>>,
+  entry: Entry | undefined,
+): Promise<{ readonly start: string; readonly because: string } | null> {
+  const name = ['start:prod', 'prod', 'start', 'serve', 'preview'].find(
+    (each) => tasks[each] && !devServerCommands.test(tasks[each]),
+  )
+  if (name !== undefined) {
+    const command = tasks[name] ?? ''
+    // Bypass the task runner so that the app receives the stop signal directly.
+    const isDirect = /^deno (?:run|serve)(?: [\w./=:,-]+)+$/.test(command)
+    return { start: isDirect ? command : `deno task ${name}`, because: `the task "${name}"` }
+  }
+  if (entry === undefined) return null
+  const flags = /\bDeno\.openKv\b/.test(await readDenoSources(folder)) ? '-A --unstable-kv' : '-A'
+  return {
+    start: needsDenoServe(entry.text)
+      ? `exec deno serve ${flags} --port $PORT ${entry.path}`
+      : `deno run ${flags} ${entry.path}`,
+    because: entry.path,
+  }
+}
+
+/** Concatenates the source files in the top three folder levels. */
+export async function readDenoSources({ paths, read }: AppFolder): Promise<string> {
+  const files = [...paths].filter(
+    (path) =>
+      /^(?:[\w-]+\/){0,2}[\w.-]+\.[jt]sx?$/.test(path) && !/test|^(?:static|public|vendor)\//.test(path),
+  )
+  return (await Promise.all(files.slice(0, 300).map(read))).join('\n')
+}

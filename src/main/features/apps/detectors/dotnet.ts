@@ -1,0 +1,204 @@
+// Detects .NET apps and publishes the solution's web project into the runtime image.
+import { posix } from 'node:path'
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { tryParseJsonc } from '../../../core/platform/tryParseJson.ts'
+import { aptInstall, lines, outsideFolderError, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
+import { addNodeRuntime } from './nodejs.ts'
+import { nginxStage } from './staticSite.ts'
+
+const latest = '10.0'
+
+interface Project {
+  readonly path: string
+  /** The project file, with XML comments removed. */
+  readonly text: string
+  /** Paths from its ProjectReference elements. */
+  readonly references: readonly string[]
+}
+
+export const dotnet: Detect = async (folder, overrides) => {
+  const { paths } = folder
+  const isAtTop = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
+  // A project nested inside an app in another language is probably a client library or a sample.
+  const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))
+  if (!isAtTop && hasOtherLanguage && overrides.type === undefined) return null
+  const projects = await readProjects(folder)
+  const apps = findRunnableProjects(projects)
+  const project = apps.find(({ path }) => overrides.build?.includes(path)) ?? apps[0]
+  if (project === undefined || (!isAtTop && !isWeb(project) && overrides.type === undefined)) return null
+  const needed = withReferences(project, projects)
+  if (needed.some(({ references }) => references.some((path) => path.startsWith('../'))))
+    throw outsideFolderError(project.path)
+
+  const shared = [...paths].filter((path) => isSafePath(path) && sharedBuildFiles.test(path)).toSorted()
+  const locks = needed
+    .map(({ path }) => posix.join(path, '../packages.lock.json'))
+    .filter((path) => paths.has(path))
+  const inheritedFiles = shared.filter(
+    (path) => !path.includes('/') || project.path.startsWith(`${posix.dirname(path)}/`),
+  )
+  const settings = [
+    project.text,
+    ...(await Promise.all(inheritedFiles.toReversed().map((path) => readXml(folder, path)))),
+  ]
+  const targets = findProperty(settings, 'TargetFrameworks?') ?? ''
+  const releases = [...targets.matchAll(/net(?:coreapp)?(\d+\.\d+)/g)].map(([, release = '']) => release)
+  if (releases.length === 0 && (/^net\d+$/.test(targets) || /<TargetFrameworkVersion>/.test(project.text)))
+    throw new AppError(
+      'input.invalid',
+      `${project.path} is written for .NET Framework, which runs on Windows only.`,
+      {
+        field: 'type',
+        hint: 'Migrate it to .NET 8 or later, or enter the folder of another app.',
+      },
+    )
+  const version = overrides.version ?? releases.toSorted((a, b) => Number(b) - Number(a))[0] ?? latest
+  const flags = [
+    targets.includes(';') ? ` -f net${version}` : '',
+    // The SDK image has no linker, which AOT publishing needs.
+    findProperty(settings, 'PublishAot') === 'true' ? ' -p:PublishAot=false' : '',
+  ].join('')
+  const build = overrides.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
+  const sdk = await sdkOf(folder, version)
+  // The image's own version is read outside of /src, where global.json does not apply.
+  const relaxPin =
+    sdk.replaces === undefined
+      ? []
+      : [`RUN sed -i "s/${sdk.replaces}/$(cd / && dotnet --version)/" global.json`]
+  const buildSteps = [
+    `FROM mcr.microsoft.com/dotnet/sdk:${sdk.tag} AS build`,
+    'WORKDIR /src',
+    // Node.js needs a library that the image lacks.
+    ...(/\bnpm |\.esproj\b/.test(project.text)
+      ? [aptInstall(['libatomic1']), ...(await addNodeRuntime(folder))]
+      : []),
+    ...copyInstructions([...shared, ...needed.map(({ path }) => path), ...locks]),
+    ...relaxPin,
+    run(`dotnet restore ${quoted(project.path)}`),
+    'COPY . .',
+    ...relaxPin,
+    run(build),
+  ]
+  const because = apps.length === 1 ? project.path : `${project.path}, one of ${apps.length} apps`
+  if (isBlazorWasm(project)) {
+    const port = overrides.port ?? 80
+    const dockerfile = lines(...buildSteps, ...nginxStage('--from=build /out/wwwroot', port, 'app'))
+    return {
+      title: 'Blazor',
+      version,
+      port,
+      build,
+      start: '',
+      takes: ['version', 'build'],
+      dockerfile,
+      because,
+    }
+  }
+  const assembly =
+    /^[^$"`\\\r\n]+$/.exec(findProperty([project.text], 'AssemblyName') ?? '')?.[0] ??
+    posix.parse(project.path).name
+  const start = overrides.start || `dotnet ${quoted(`${assembly}.dll`)}`
+  const port = overrides.port ?? 8080
+  return {
+    title: isWeb(project) ? 'ASP.NET Core' : '.NET',
+    version,
+    port,
+    build,
+    start,
+    takes: ['version', 'build', 'start'],
+    dockerfile: lines(
+      ...buildSteps,
+      `FROM mcr.microsoft.com/dotnet/aspnet:${version}`,
+      'WORKDIR /app',
+      'COPY --from=build /out/ ./',
+      `ENV PORT=${port} ${Number.parseInt(version, 10) < 8 ? `ASPNETCORE_URLS=http://+:${port}` : `ASPNETCORE_HTTP_PORTS=${port}`}`,
+      `EXPOSE ${port}`,
+      cmdInstruction(start),
+    ),
+    because,
+  }
+}
+
+/** Files that `dotnet restore` reads in addition to the project files. */
+const sharedBuildFiles = /(?:^|\/)(?:global\.json|nuget\.config|[^/]+\.(?:props|targets))$/i
+
+/** Excludes build output and paths with characters that are special to a shell or a Dockerfile. */
+const isSafePath = (path: string): boolean =>
+  /^[\p{L}\w.][\p{L}\p{M}\w ./-]*$/u.test(path) && !/(?:^|\/)(?:bin|obj|node_modules)\//.test(path)
+const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${path}"`)
+
+const readXml = async ({ read }: AppFolder, path: string): Promise<string> =>
+  ((await read(path)) ?? '').replaceAll(/<!--[\s\S]*?-->/g, '')
+
+/** @param texts in order of precedence */
+const findProperty = (texts: readonly string[], name: string): string | undefined =>
+  new RegExp(String.raw`<${name}(?:\s[^>]*)?>([^<]*)<`).exec(texts.join('\n'))?.[1]?.trim()
+
+const readProjects = (folder: AppFolder): Promise<Project[]> =>
+  Promise.all(
+    [...folder.paths]
+      .filter((path) => /\.(?:cs|fs|vb|es)proj$/.test(path) && isSafePath(path))
+      .toSorted()
+      .slice(0, 500)
+      .map(async (path) => {
+        const text = await readXml(folder, path)
+        const references = [...text.matchAll(/<ProjectReference\s[^>]*?Include\s*=\s*["']([^"']+)/g)].map(
+          ([, to = '']) => posix.join(posix.dirname(path), to.replaceAll('\\', '/')),
+        )
+        return { path, text, references }
+      }),
+  )
+
+const isWeb = ({ text }: Project): boolean => /["']Microsoft\.NET\.Sdk\.Web["'/]/i.test(text)
+const isBlazorWasm = ({ text }: Project): boolean =>
+  /["']Microsoft\.NET\.Sdk\.BlazorWebAssembly["'/]/i.test(text)
+
+/** Returns runnable projects, most likely first. Prefers web projects, then Blazor WebAssembly, then executables. */
+function findRunnableProjects(projects: readonly Project[]): Project[] {
+  const candidates = projects.filter(
+    ({ path, text }) =>
+      !/Microsoft\.NET\.Test\.Sdk|<IsTestProject>\s*true|"(?:xunit|nunit|mstest|tunit)|Aspire\.(?:Hosting\.)?AppHost/i.test(
+        text,
+      ) && !/(?:^|\/)(?:tests?|benchmarks?)\//i.test(path),
+  )
+  const isProgram = ({ text }: Project): boolean =>
+    /<OutputType>\s*Exe|Microsoft\.NET\.Sdk\.Worker/i.test(text)
+  const rank = ({ path }: Project): number =>
+    (/(?:^|\/)(?:samples?|examples?)\//i.test(path) ? 0 : 4) +
+    (candidates.some(({ references }) => references.includes(path)) ? 0 : 2) +
+    Number(/web|server/i.test(posix.basename(path)))
+  const kinds = [isWeb, isBlazorWasm, isProgram].map((isOfKind) => candidates.filter(isOfKind))
+  return (kinds.find((apps) => apps.length > 0) ?? []).toSorted((a, b) => rank(b) - rank(a))
+}
+
+function withReferences(project: Project, projects: readonly Project[]): Project[] {
+  const needed = new Set([project])
+  for (const { references } of needed)
+    for (const each of projects) if (references.includes(each.path)) needed.add(each)
+  return [...needed]
+}
+
+/** One COPY for each folder. */
+const copyInstructions = (paths: readonly string[]): string[] =>
+  [...Map.groupBy(paths, (path) => posix.dirname(path))].map(([folder, files]) => {
+    const args = [...files, `${folder}/`]
+    return `COPY ${args.some((word) => word.includes(' ')) ? JSON.stringify(args) : args.join(' ')}`
+  })
+
+const globalJson = z.object({
+  sdk: z.object({ version: z.string(), rollForward: z.string().default('patch') }),
+})
+
+/** The runtime's tag, unless global.json requires another SDK. `replaces` is the version in global.json that the build overrides. */
+async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: string; replaces?: string }> {
+  const sdk = globalJson.safeParse(tryParseJsonc((await read('global.json')) ?? '')).data?.sdk
+  const [exact, release, patch] = /^(\d+\.\d+)\.\d(\d\d)(?:-[\w.]+)?$/.exec(sdk?.version ?? '') ?? []
+  if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }
+  if (!/patch|disable/i.test(sdk.rollForward))
+    return { tag: Number(release) > Number(runtime) ? release : runtime }
+  // Only the first SDK of a feature band is sure to have an image: its later patches get none once a newer band exists.
+  return patch === '00' || /disable/i.test(sdk.rollForward)
+    ? { tag: exact }
+    : { tag: release, replaces: exact }
+}

@@ -1,0 +1,436 @@
+// Detects Node.js servers and static sites.
+import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import {
+  aptInstall,
+  lines,
+  findNewestVersion,
+  findListenPort,
+  run,
+  cmdInstruction,
+  subfolderOf,
+  type AppFolder,
+  type Detect,
+  type Workspace,
+} from './detect.ts'
+import { nginxStage } from './staticSite.ts'
+
+interface Manifest {
+  readonly name?: string
+  readonly main?: string
+  readonly packageManager?: string
+  readonly engines?: { readonly node?: string }
+  readonly scripts?: Readonly<Record<string, string>>
+  readonly workspaces?: unknown
+  readonly pnpm?: unknown
+  readonly dependencies?: Readonly<Record<string, string>>
+  readonly devDependencies?: Readonly<Record<string, string>>
+}
+
+const isManifest = (value: unknown): value is Manifest =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+const parseManifest = (text: string | null): Manifest => {
+  const parsed = tryParseJson(text ?? '')
+  return isManifest(parsed) ? parsed : {}
+}
+
+/** LTS releases, newest first. */
+const releases = ['26', '24', '22', '20', '18'] as const
+
+interface Framework {
+  /** The dependency that identifies the framework. */
+  readonly name: string
+  readonly title: string
+  /** The default start command if there is no start script. */
+  readonly start?: string
+  /** The output folder of a static build. */
+  readonly pages?: string
+}
+
+/** The first match wins. Frameworks come first because they depend on bundlers and servers. */
+const frameworks: readonly Framework[] = [
+  { name: 'next', title: 'Next.js', start: 'npx next start' },
+  { name: 'nuxt', title: 'Nuxt', start: 'node .output/server/index.mjs' },
+  { name: '@sveltejs/adapter-static', title: 'SvelteKit', pages: 'build' },
+  { name: '@sveltejs/kit', title: 'SvelteKit', start: 'node build' },
+  { name: '@remix-run/serve', title: 'Remix', start: 'npx remix-serve build/server/index.js' },
+  {
+    name: '@react-router/serve',
+    title: 'React Router',
+    start: 'npx react-router-serve build/server/index.js',
+  },
+  { name: '@nestjs/core', title: 'NestJS', start: 'node dist/main' },
+  { name: '@astrojs/node', title: 'Astro', start: 'node dist/server/entry.mjs' },
+  { name: 'astro', title: 'Astro', pages: 'dist' },
+  { name: '@angular/core', title: 'Angular', pages: 'dist' },
+  { name: 'gatsby', title: 'Gatsby', pages: 'public' },
+  { name: '@docusaurus/core', title: 'Docusaurus', pages: 'build' },
+  { name: 'vitepress', title: 'VitePress', pages: '.vitepress/dist' },
+  { name: '@11ty/eleventy', title: 'Eleventy', pages: '_site' },
+  { name: 'react-scripts', title: 'React', pages: 'build' },
+  { name: '@vue/cli-service', title: 'Vue', pages: 'dist' },
+  { name: 'express', title: 'Express' },
+  { name: 'fastify', title: 'Fastify' },
+  { name: 'koa', title: 'Koa' },
+  { name: 'hono', title: 'Hono' },
+  { name: 'vite', title: 'Vite', pages: 'dist' },
+  { name: 'parcel', title: 'Parcel', pages: 'dist' },
+]
+
+/** These are not suitable for production. */
+const devServerCommands =
+  /\b(?:next dev|nuxt dev|nuxi dev|react-scripts start|ng serve|vue-cli-service serve|gatsby develop|astro dev|docusaurus start|webpack(?:-dev-server| serve)|eleventy --serve|vitepress dev)\b|\bvite(?! (?:build|preview))\b|\bparcel(?! build)\b/
+
+const runsFile = /\b(?:node|nodemon|tsx|ts-node|bun|pm2(?:-runtime)?(?: start)?) (?!-)\S/
+
+/** Debian packages that these npm packages need and the slim image lacks. */
+const systemPackages: Readonly<Record<string, readonly string[]>> = {
+  '@prisma/client': ['openssl'],
+  prisma: ['openssl'],
+  puppeteer: ['chromium'],
+}
+
+export const nodejs: Detect = async (folder, overrides) => {
+  const { workspace } = folder
+  const text = await folder.read('package.json')
+  if (text === null) return null
+  const folderManifest = parseManifest(text)
+  const { scripts = {} } = folderManifest
+  const buildScript = ['build', 'docs:build'].find((name) => scripts[name] !== undefined)
+  const root = workspace ?? folder
+  const memberPath = workspace?.place ?? (await findScriptTarget(folder, scripts[buildScript ?? 'start']))
+  const member = memberPath === '' ? root : subfolderOf(root, memberPath)
+  const manifest = workspace === undefined ? folderManifest : parseManifest(await root.read('package.json'))
+  const own = memberPath === '' ? manifest : parseManifest(await member.read('package.json'))
+  const packages = {
+    ...(workspace === undefined ? { ...manifest.devDependencies, ...manifest.dependencies } : {}),
+    ...own.devDependencies,
+    ...own.dependencies,
+  }
+  const framework = frameworks.find(({ name }) => name in packages)
+  const { version, from } = overrides.version
+    ? { version: overrides.version, from: '' }
+    : await detectVersion([member, root], own.engines?.node ?? manifest.engines?.node)
+  const manager = await detectPackageManager(root, manifest, Number.parseInt(version, 10) < 26)
+  const scriptOf = (name: string): string => `${manager.name} run ${name}`
+  const build = overrides.build ?? (buildScript === undefined ? '' : scriptOf(buildScript))
+
+  // Install scripts and workspaces need the rest of the source files.
+  const needsAllFiles =
+    manifest.workspaces !== undefined ||
+    root.paths.has('pnpm-workspace.yaml') ||
+    'prisma' in packages ||
+    Object.values(packages).some((from) => /^(?:file|link|portal|patch):/.test(from)) ||
+    ['preinstall', 'install', 'postinstall', 'prepare'].some((name) => scripts[name] !== undefined)
+  const settings = ['.npmrc', '.yarnrc', '.yarnrc.yml'].filter((file) => root.paths.has(file))
+  const aptPackages = [
+    ...Object.keys(systemPackages).flatMap((name) => (name in packages ? (systemPackages[name] ?? []) : [])),
+    ...(Object.values(packages).some((from) => /^(?:git|github:)/.test(from))
+      ? ['git', 'ca-certificates']
+      : []),
+  ]
+  const hasReleases = [...root.paths].some((path) => path.startsWith('.yarn/'))
+  const isWorkspaceMember = workspace !== undefined && own.name !== undefined && /^[\w@./-]+$/.test(own.name)
+  const dependencyFolders = workspace === undefined ? [] : await findWorkspaceDependencies(workspace)
+  const buildSteps = [
+    'WORKDIR /app',
+    aptInstall(aptPackages),
+    manager.setup !== '' && `RUN ${manager.setup}`,
+    needsAllFiles
+      ? 'COPY . .'
+      : `COPY ${['package.json', ...(manager.lock === '' ? [] : [manager.lock]), ...settings].join(' ')} ./`,
+    !needsAllFiles && hasReleases && 'COPY .yarn ./.yarn',
+    run(isWorkspaceMember ? manager.installOne(own.name, memberPath) : manager.install, ...manager.caches),
+    !needsAllFiles && 'COPY . .',
+    ...dependencyFolders.map((each) => run(`cd ${each} && ${scriptOf('build')}`)),
+    workspace !== undefined && `WORKDIR /app/${memberPath.slice(0, -1)}`,
+    // This makes SvelteKit's adapter-auto choose the Node.js adapter.
+    '@sveltejs/adapter-auto' in packages && 'ENV GCP_BUILDPACKS=1',
+    build !== '' && run(build, ...(framework?.name === 'next' ? [`/app/${memberPath}.next/cache`] : [])),
+  ]
+
+  const server = await findStartCommand(member, own, framework, manager.name)
+  const pages =
+    overrides.start || server !== null || build === ''
+      ? null
+      : await findOutputFolder(member, own.scripts ?? {}, framework)
+  const title = framework?.title ?? 'Node.js'
+  const where = [
+    workspace === undefined ? '' : ` in a workspace (${manager.name})`,
+    from && `, ${from}`,
+  ].join('')
+  const common = { title, version, build, takes: ['version', 'build', 'start'] as const }
+  if (pages !== null) {
+    const port = overrides.port ?? 80
+    return {
+      ...common,
+      takes: [...common.takes],
+      port,
+      start: '',
+      dockerfile: lines(
+        `FROM node:${version}-slim AS build`,
+        ...buildSteps,
+        ...nginxStage(`--from=build /app/${memberPath}${pages}`, port, 'app'),
+      ),
+      because: `package.json that builds static pages into ${memberPath}${pages}${where}`,
+    }
+  }
+  const fallback = server ?? { start: `${manager.name} start`, because: 'package.json' }
+  const start = overrides.start || fallback.start
+  const entry = /^node ([\w./-]+)$/.exec(start)?.[1]
+  const port = overrides.port ?? (entry === undefined ? undefined : findListenPort(await member.read(entry))) ?? 3000
+  return {
+    ...common,
+    takes: [...common.takes],
+    port,
+    start,
+    dockerfile: lines(
+      `FROM node:${version}-slim`,
+      ...buildSteps,
+      workspace === undefined && memberPath !== '' && `WORKDIR /app/${memberPath.slice(0, -1)}`,
+      `ENV NODE_ENV=production HOST=0.0.0.0 HOSTNAME=0.0.0.0 PORT=${port}`,
+      `EXPOSE ${port}`,
+      cmdInstruction(start),
+    ),
+    because: `${fallback.because}${where}`,
+  }
+}
+
+/** Adds Node.js and its package manager to another language's image, for building assets. */
+export async function addNodeRuntime(folder: AppFolder): Promise<string[]> {
+  const manifest = parseManifest(await folder.read('package.json'))
+  const { version } = await detectVersion([folder], manifest.engines?.node)
+  const { setup } = await detectPackageManager(folder, manifest, false)
+  return [
+    `COPY --from=node:${version}-slim /usr/local/ /usr/local/`,
+    // The copied yarn is a symlink to a folder that was not copied.
+    setup === '' ? '' : `RUN rm -f /usr/local/bin/yarn* && ${setup}`,
+  ]
+}
+
+/** Installs the package.json dependencies in an image prepared by `addNodeRuntime`. */
+export async function installNodePackages(folder: AppFolder): Promise<string[]> {
+  const text = await folder.read('package.json')
+  const manager = await detectPackageManager(folder, parseManifest(text), false)
+  return text === null ? [] : [run(manager.install, ...manager.caches)]
+}
+
+/** Prefers the version in .nvmrc or .node-version, as long as `engines` allows it. */
+async function detectVersion(
+  folders: readonly AppFolder[],
+  engines: string | undefined,
+): Promise<{ readonly version: string; readonly from: string }> {
+  for (const { read } of folders)
+    for (const from of ['.nvmrc', '.node-version']) {
+      const version = /^\s*v?(\d+)/.exec((await read(from)) ?? '')?.[1]
+      if (version !== undefined && (engines === undefined || findNewestVersion(engines, [version]) === version))
+        return { version, from }
+    }
+  return { version: findNewestVersion(engines, releases), from: '' }
+}
+
+/** Returns the folders of the app's workspace dependencies that have a build script, in dependency order. */
+async function findWorkspaceDependencies({ paths, read, place: memberPath }: Workspace): Promise<string[]> {
+  const files = [...paths].filter((path) => /^[\w@./-]+\/package\.json$/.test(path))
+  const members = await Promise.all(
+    files.map(async (path) => ({
+      folder: path.slice(0, -'/package.json'.length),
+      manifest: parseManifest(await read(path)),
+    })),
+  )
+  const seen = new Set([memberPath.slice(0, -1)])
+  const needed = ({ manifest }: (typeof members)[number]): string[] =>
+    Object.keys({ ...manifest.devDependencies, ...manifest.dependencies }).flatMap((name) => {
+      const found = members.find((each) => each.manifest.name === name)
+      if (found === undefined || seen.has(found.folder)) return []
+      seen.add(found.folder)
+      return [...needed(found), ...(found.manifest.scripts?.['build'] === undefined ? [] : [found.folder])]
+    })
+  return members.filter(({ folder }) => `${folder}/` === memberPath).flatMap(needed)
+}
+
+/**
+ * Finds the workspace folder that a script such as `yarn --cwd apps/web build` targets. Returns it with a
+ * trailing `/`, or an empty string.
+ */
+async function findScriptTarget({ paths, read }: AppFolder, script = ''): Promise<string> {
+  const memberPath = /(?:--cwd|--prefix|--dir|-C)[ =](?:\.\/)?([\w./-]+)/.exec(script)?.[1]
+  if (memberPath !== undefined) return paths.has(`${memberPath}/package.json`) ? `${memberPath}/` : ''
+  const name = /(?:-w|--workspace|--filter|-F|yarn workspace)[ =](?:\.\/)?([\w@./-]+)/.exec(script)?.[1]
+  if (name === undefined) return ''
+  for (const path of [...paths].filter((each) => /^[\w./-]+\/package\.json$/.test(each))) {
+    const folder = path.slice(0, -'package.json'.length)
+    if (folder === `${name}/` || parseManifest(await read(path)).name === name) return folder
+  }
+  return ''
+}
+
+interface PackageManager {
+  readonly name: 'npm' | 'pnpm' | 'yarn' | 'bun'
+  /** The lock file's name, or empty if there is none. */
+  readonly lock: string
+  /** The command that installs the package manager. Empty if the image includes it. */
+  readonly setup: string
+  readonly install: string
+  /** Installs the dependencies of one workspace member and of the root, which holds shared tools. */
+  readonly installOne: (name: string, memberPath: string) => string
+  readonly caches: readonly string[]
+}
+
+/** Detected from the lock file. Avoids Corepack: Node 25 dropped it, and old versions reject current signatures. */
+async function detectPackageManager(
+  { paths, read }: AppFolder,
+  { packageManager = '', pnpm, name = '' }: Manifest,
+  hasYarn: boolean,
+): Promise<PackageManager> {
+  const wanted = /^(\w+)@([\w.-]+)/.exec(packageManager)
+  const versionOf = (manager: string): string | undefined => (wanted?.[1] === manager ? wanted[2] : undefined)
+  const pnpmLock = await read('pnpm-lock.yaml')
+  if (pnpmLock !== null || wanted?.[1] === 'pnpm') {
+    const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
+    const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
+    // pnpm 10 runs install scripts only for approved packages. Older versions write the same lock file format, so
+    // the project may have no approval list.
+    const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
+      `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
+    )
+    const builds =
+      versionOf('pnpm') === undefined && version === '10' && !hasApprovalList
+        ? ' --config.dangerouslyAllowAllBuilds=true'
+        : ''
+    const install = `pnpm install${pnpmLock === null ? '' : ' --frozen-lockfile'}${builds}`
+    return {
+      name: 'pnpm',
+      lock: pnpmLock === null ? '' : 'pnpm-lock.yaml',
+      setup: `npm install -g pnpm@${version}`,
+      install,
+      installOne: (member) => `${install} --filter ${member}... --filter .`,
+      caches: ['/root/.local/share/pnpm/store'],
+    }
+  }
+  const yarnLock = await read('yarn.lock')
+  if (yarnLock !== null || wanted?.[1] === 'yarn') {
+    const isClassic = versionOf('yarn')?.startsWith('1.') ?? !/^__metadata:/m.test(yarnLock ?? '')
+    const hasBundledYarn = [...paths].some((path) => path.startsWith('.yarn/releases/'))
+    const install =
+      yarnLock === null
+        ? 'yarn install'
+        : isClassic
+          ? 'yarn install --frozen-lockfile'
+          : 'yarn install --immutable'
+    // Before Yarn 4, `workspaces focus` needs a plugin.
+    const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
+    // Images up to Node.js 25 include Yarn 1, which also launches a release checked into the repository.
+    const classic = hasYarn ? '' : 'npm install -g yarn@1'
+    return {
+      name: 'yarn',
+      lock: yarnLock === null ? '' : 'yarn.lock',
+      setup:
+        isClassic || hasBundledYarn
+          ? classic
+          : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
+      install,
+      installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
+      // Yarn 2 and later may load packages from the cache at runtime, so it must stay in the image.
+      caches: isClassic ? ['/usr/local/share/.cache/yarn'] : [],
+    }
+  }
+  const bunLock = ['bun.lock', 'bun.lockb'].find((file) => paths.has(file))
+  if (bunLock !== undefined) {
+    const install = 'bun install --frozen-lockfile'
+    return {
+      name: 'bun',
+      lock: bunLock,
+      setup: `npm install -g bun@${versionOf('bun') ?? '1'}`,
+      install,
+      installOne: () => install,
+      caches: ['/root/.bun/install/cache'],
+    }
+  }
+  const lock = ['package-lock.json', 'npm-shrinkwrap.json'].find((file) => paths.has(file)) ?? ''
+  const install = lock === '' ? 'npm install' : 'npm ci'
+  return {
+    name: 'npm',
+    lock,
+    setup: '',
+    install,
+    installOne: (_, memberPath) => `${install} -w ${memberPath.slice(0, -1)} --include-workspace-root`,
+    caches: ['/root/.npm'],
+  }
+}
+
+/** Returns null if the app does not appear to have a server. */
+async function findStartCommand(
+  { paths, read }: AppFolder,
+  { scripts = {}, main }: Manifest,
+  framework: Framework | undefined,
+  manager: string,
+): Promise<{ readonly start: string; readonly because: string } | null> {
+  const script = ['start:prod', 'start:production', 'start'].find(
+    (name) =>
+      scripts[name] !== undefined &&
+      !devServerCommands.test(scripts[name]) &&
+      // For a static site, a start script is only a preview server unless it runs a file.
+      (framework?.pages === undefined || runsFile.test(scripts[name])),
+  )
+  if (script !== undefined) {
+    const command = scripts[script] ?? ''
+    // Bypass the package manager so that the app receives the stop signal directly.
+    const isDirect = /^node(?: [\w./=-]+)+$/.test(command) && scripts[`pre${script}`] === undefined
+    return {
+      start: isDirect ? command : script === 'start' ? `${manager} start` : `${manager} run ${script}`,
+      because: `package.json with the script "${script}"`,
+    }
+  }
+  const isExported =
+    (framework?.name === 'next' &&
+      /output:\s*['"]export['"]/.test((await configOf('next', { paths, read })) ?? '')) ||
+    (framework?.name === 'nuxt' && /\bgenerate\b/.test(scripts['build'] ?? ''))
+  if (framework?.start !== undefined && !isExported)
+    return { start: framework.start, because: `package.json with ${framework.title}` }
+  if (framework?.pages !== undefined || isExported) return null
+  const entry = [
+    main?.replace(/^\.\//, ''),
+    'server.js',
+    'index.js',
+    'app.js',
+    'server.mjs',
+    'index.mjs',
+  ].find((file) => file !== undefined && /^[\w./-]+$/.test(file) && paths.has(file))
+  return entry === undefined ? null : { start: `node ${entry}`, because: `package.json with ${entry}` }
+}
+
+const configOf = async (name: string, { paths, read }: AppFolder): Promise<string | null> => {
+  const file = ['js', 'mjs', 'ts', 'mts', 'cjs']
+    .map((end) => `${name}.config.${end}`)
+    .find((each) => paths.has(each))
+  return file === undefined ? null : read(file)
+}
+
+/** Returns the output folder of a static build, or null if it is unknown. */
+async function findOutputFolder(
+  folder: AppFolder,
+  scripts: Readonly<Record<string, string>>,
+  framework: Framework | undefined,
+): Promise<string | null> {
+  if (framework?.name === 'next') return 'out'
+  if (framework?.name === 'nuxt') return '.output/public'
+  if (framework?.name === '@angular/core') return findAngularOutputFolder(await folder.read('angular.json'))
+  const own = /outDir:\s*['"]\.?\/?([\w./-]+)['"]/.exec(
+    (await configOf(framework?.name === 'astro' ? 'astro' : 'vite', folder)) ?? '',
+  )?.[1]
+  const docs = /vitepress build ([\w./-]+)/.exec(`${scripts['build']}\n${scripts['docs:build']}`)?.[1]
+  if (docs !== undefined) return `${docs}/.vitepress/dist`
+  return framework?.pages === 'dist' ? (own ?? 'dist') : (framework?.pages ?? null)
+}
+
+function findAngularOutputFolder(text: string | null): string {
+  const name = /"projects"\s*:\s*\{\s*"([\w@/.-]+)"/.exec(text ?? '')?.[1] ?? 'app'
+  const [, plain, outputOptions = ''] = /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
+  const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(outputOptions)?.[1] ?? `dist/${name}`
+  const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(outputOptions)?.[1] ?? 'browser'
+  // The application builder writes browser and server output to separate subfolders. Match the "builder" key,
+  // because other settings also end in ":application".
+  const isApplicationBuilder = /"builder"\s*:\s*"[^"]*:application"/.test(text ?? '')
+  return isApplicationBuilder && browser !== '' ? `${path}/${browser}` : path
+}

@@ -1,0 +1,131 @@
+import { expect, test } from 'vitest'
+import type { ProbeResult } from './probeSite.ts'
+import { parseTraefikError } from './checkSite.ts'
+import { noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
+
+const now = Date.parse('2026-12-01T10:00:00Z')
+const node1 = { hostname: 'node1', address: '203.0.113.11' }
+const node2 = { hostname: 'node2', address: '203.0.113.12' }
+const site: Site = {
+  app: 'shop',
+  port: 3000,
+  url: new URL('https://shop.example.com'),
+  isRunning: true,
+  nodes: [node1, node2],
+  proxy: { name: 'traefik', nodes: [node1], staging: false, isTooOld: false },
+}
+const certificate = {
+  trusted: true,
+  subject: 'shop.example.com',
+  issuer: 'Let’s Encrypt',
+  validTo: new Date('2027-01-31T10:00:00Z'),
+  fingerprint: 'AA',
+}
+const response = { kind: 'answer', address: node1.address, code: 200, isPlain404: false, certificate } as const
+const diagnose = (probe: ProbeResult, diagnostics: Partial<Diagnostics> = {}, overrides: Partial<Site> = {}) =>
+  diagnoseSite(probe, { ...site, ...overrides }, { ...noDiagnostics, ...diagnostics }, now)
+const record = 'shop.example.com A 203.0.113.11'
+
+test('reports a working site with its certificate and renewal date', () => {
+  expect(diagnose(response)).toEqual({
+    status: 'ok',
+    text: 'Responds with 200',
+    hint: '',
+    record: null,
+    certificate: {
+      issuer: 'Let’s Encrypt',
+      staging: false,
+      validTo: '2027-01-31T10:00:00.000Z',
+      renewsAt: '2027-01-01T10:00:00.000Z',
+    },
+  })
+})
+
+test('diagnoses missing and wrong DNS records, and accepts a load balancer', () => {
+  expect(diagnose({ kind: 'noRecord' })).toMatchObject({ text: 'No DNS record', record })
+  expect(diagnose({ kind: 'dns' })).toMatchObject({ status: 'warn', text: 'DNS is unavailable', record: null })
+  expect(diagnose({ kind: 'refused', address: node2.address })).toMatchObject({
+    text: 'DNS points to node2',
+    hint: 'shop.example.com points to 203.0.113.12; traefik runs on node1.',
+    record,
+  })
+  const elsewhere = { ...response, address: '198.51.100.7' }
+  expect(diagnose(elsewhere, { matchesOurCertificate: false })).toMatchObject({ text: 'DNS points elsewhere', record })
+  expect(diagnose(elsewhere, { matchesOurCertificate: true })).toMatchObject({ status: 'ok' })
+  const privateNode = { ...node1, address: '10.0.0.11' }
+  expect(
+    diagnose(
+      { kind: 'noRecord' },
+      {},
+      { proxy: { name: 'traefik', nodes: [privateNode], staging: false, isTooOld: false } },
+    ).hint,
+  ).toMatch('10.0.0.11 is private')
+})
+
+test('diagnoses a closed port and a stopped Traefik', () => {
+  expect(diagnose({ kind: 'refused', address: node1.address }).text).toBe('Nothing listens on port 443')
+  expect(diagnose({ kind: 'silent', address: node1.address }).hint).toMatch('firewall')
+  expect(
+    diagnose(response, {}, { proxy: { name: 'traefik', nodes: [], staging: false, isTooOld: false } }).text,
+  ).toBe('traefik is not running')
+})
+
+test('explains a refused published port: no running task, wrong port or broken routing mesh', () => {
+  const port = { url: new URL('http://203.0.113.11:30000'), proxy: null }
+  const refused = { kind: 'refused', address: node1.address } as const
+  expect(diagnose(refused, {}, { ...port, isRunning: false })).toMatchObject({
+    status: 'warn',
+    text: 'No running tasks',
+  })
+  expect(diagnose(refused, { listeners: [{ port: 8080, isLocal: false }] }, port).hint).toMatch('port 8080')
+  expect(diagnose(refused, { listeners: [{ port: 3000, isLocal: false }] }, port)).toMatchObject({
+    text: 'node1 is not forwarding requests',
+    hint: expect.stringContaining('ip_vs'),
+  })
+})
+
+test('diagnoses an app that listens on the wrong port or address', () => {
+  const bad = { ...response, code: 502 }
+  const hint = (listeners: Diagnostics['listeners']): string => diagnose(bad, { listeners }).hint
+  expect(diagnose(bad).text).toBe('shop is not responding on port 3000')
+  expect(hint([{ port: 8080, isLocal: false }])).toMatch('It listens on port 8080.')
+  expect(hint([{ port: 3000, isLocal: true }])).toMatch('Have it listen on 0.0.0.0.')
+  expect(hint([])).toMatch('It is not listening on any port.')
+})
+
+test("distinguishes a missing Traefik route from the app's own 404", () => {
+  const missing = { ...response, code: 404 }
+  expect(diagnose({ ...missing, isPlain404: true })).toMatchObject({
+    status: 'warn',
+    text: 'Traefik has no route yet',
+  })
+  expect(diagnose(missing)).toMatchObject({ status: 'ok', text: 'Responds with 404' })
+  const proxy = { name: 'traefik', places: [node1], staging: false, isTooOld: true }
+  expect(diagnose({ ...missing, isPlain404: true }, {}, { proxy }).text).toBe('Traefik is too old')
+})
+
+test('diagnoses missing, staging, expired and untrusted certificates', () => {
+  const untrusted = (more: Partial<typeof certificate>, staging = false) =>
+    diagnose(
+      { ...response, certificate: { ...certificate, trusted: false, ...more } },
+      { traefikError: 'Let’s Encrypt: no such name' },
+      { proxy: { name: 'traefik', nodes: [node1], staging, isTooOld: false } },
+    )
+  expect(untrusted({ subject: 'TRAEFIK DEFAULT CERT' })).toMatchObject({
+    text: 'No certificate yet',
+    hint: 'Let’s Encrypt: no such name',
+    certificate: null,
+  })
+  expect(untrusted({ issuer: '(STAGING) Let’s Encrypt' }).text).toBe('Staging certificate')
+  expect(untrusted({}, true).certificate).toMatchObject({ staging: true })
+  expect(untrusted({ validTo: new Date('2026-11-01') }).text).toBe('Certificate expired')
+  expect(untrusted({ issuer: 'ACME Corp' }).hint).toBe('It was issued by ACME Corp.')
+})
+
+test('extracts the Let’s Encrypt error from Traefik’s log', () => {
+  // Traefik colors its log levels and values.
+  const line =
+    '\u001b[31mERR\u001b[0m \u001b[1mUnable to obtain ACME certificate for domains\u001b[0m \u001b[36merror=\u001b[0m\u001b[31m"unable to generate a certificate for the domains [shop.example.com]: resolver: one or more domains had a problem: [shop.example.com: invalid authorization: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name]"\u001b[0m \u001b[36mproviderName=\u001b[0mletsencrypt.acme'
+  expect(parseTraefikError(line)).toBe('Let’s Encrypt: no such name')
+  expect(parseTraefikError('2026-12-01T10:00:00Z INF Starting provider shop.example.com')).toBeNull()
+})

@@ -1,0 +1,215 @@
+// Turns the result of probing an app's URL into a diagnosis and a suggested fix.
+import { isIP } from 'node:net'
+import type { SiteCheck } from '../../../shared/model/app.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { Certificate, ProbeResult } from './probeSite.ts'
+import type { Listener } from './healthCheck.ts'
+
+export interface NodeAddress {
+  readonly hostname: string
+  readonly address: string
+}
+
+export interface Site {
+  readonly app: string
+  /** The container port that the app is expected to listen on. */
+  readonly port: number
+  readonly url: URL
+  /** Whether at least one task is running. */
+  readonly isRunning: boolean
+  readonly nodes: readonly NodeAddress[]
+  /** The Traefik service that routes the domain. Null if the URL uses a published port. */
+  readonly proxy: {
+    readonly name: string
+    /** The nodes where Traefik accepts requests. Empty if it is not running. */
+    readonly nodes: readonly NodeAddress[]
+    readonly staging: boolean
+    /** Docker rejects this Traefik's API version, so it discovers no services. */
+    readonly isTooOld: boolean
+  } | null
+}
+
+/** Results of follow-up checks. Null means not checked or unknown. */
+export interface Diagnostics {
+  /** Whether the domain served the same certificate as this swarm's Traefik. */
+  readonly matchesOurCertificate: boolean | null
+  readonly listeners: readonly Listener[] | null
+  /** The last error about this domain or app in Traefik's log. */
+  readonly traefikError: string | null
+}
+export const noDiagnostics: Diagnostics = { matchesOurCertificate: null, listeners: null, traefikError: null }
+
+export const NO_CERTIFICATE_TEXT = 'No certificate yet'
+
+const isDefault = ({ subject }: Pick<Certificate, 'subject'>): boolean =>
+  /TRAEFIK DEFAULT CERT/i.test(subject)
+/** Traefik returns these codes when the app does not respond. */
+export const isGatewayError = (code: number): boolean => code === 502 || code === 504
+
+const DAY_MS = 24 * 60 * 60_000
+/** Traefik's default for 90-day certificates. */
+const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
+
+export function diagnoseSite(probe: ProbeResult, site: Site, diagnostics: Diagnostics, now: number): SiteCheck {
+  const { url, proxy, nodes } = site
+  const { hostname } = url
+  const result = (
+    status: SiteCheck['status'],
+    text: string,
+    hint = '',
+    extra: Partial<SiteCheck> = {},
+  ): SiteCheck => ({ status, text, hint, record: null, certificate: null, ...extra })
+  const [target] = proxy?.nodes ?? []
+  const record =
+    target === undefined ? null : `${hostname} ${isIP(target.address) === 6 ? 'AAAA' : 'A'} ${target.address}`
+  const privateAddressHint =
+    target !== undefined && isPrivate(target.address)
+      ? ` ${target.address} is private, so use the public address that forwards to it.`
+      : ''
+  if (proxy !== null && proxy.nodes.length === 0)
+    return result('bad', `${proxy.name} is not running`, 'Nothing is serving this domain.')
+  if (probe.kind === 'noRecord')
+    return result(
+      'bad',
+      'No DNS record',
+      `Create one that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
+      {
+        record,
+      },
+    )
+  if (probe.kind === 'dns')
+    return result(
+      'warn',
+      'DNS is unavailable',
+      `DNS lookups are failing on this computer, so Swarmdeck cannot check ${hostname}.`,
+    )
+
+  const { address } = probe
+  const port = url.port || (url.protocol === 'https:' ? '443' : '80')
+  const node = nodes.find((each) => each.address === address)
+  const destination = node?.hostname ?? address
+  const isElsewhere = proxy !== null && !proxy.nodes.some((proxyNode) => proxyNode.address === address)
+  const elsewhere = (): SiteCheck =>
+    result(
+      'bad',
+      node === undefined ? 'DNS points elsewhere' : `DNS points to ${node.hostname}`,
+      `${hostname} points to ${address}${node === undefined ? ', which is not a node in this swarm' : ''}; ${proxy?.name ?? ''} runs on ${formatList((proxy?.nodes ?? []).map((proxyNode) => proxyNode.hostname))}.${privateAddressHint}`,
+      { record },
+    )
+  if (probe.kind !== 'answer') {
+    if (isElsewhere) return elsewhere()
+    if (proxy === null && !site.isRunning)
+      return result('warn', 'No running tasks', `This address responds once ${site.app} has a running task.`)
+    if (proxy === null && probe.kind === 'refused') return result('bad', ...explainRefusal(site, diagnostics, destination))
+    if (probe.kind === 'refused')
+      return result(
+        'bad',
+        `Nothing listens on port ${port}`,
+        `${destination} refused the connection. ${proxy?.name ?? ''} may still be starting, or may publish other ports.`,
+      )
+    return result(
+      'bad',
+      `No response on port ${port}`,
+      `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
+    )
+  }
+
+  const { code, certificate: servedCertificate, isPlain404 } = probe
+  // Behind a router or load balancer the address differs, so the certificate identifies the swarm.
+  const isOtherServer =
+    isElsewhere && (diagnostics.matchesOurCertificate === false || (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false))
+  if (isOtherServer) return elsewhere()
+  const certificate =
+    servedCertificate === null || isDefault(servedCertificate)
+      ? null
+      : {
+          issuer: servedCertificate.issuer || 'an unknown authority',
+          staging: /staging/i.test(servedCertificate.issuer) || (proxy?.staging === true && !servedCertificate.trusted),
+          validTo: servedCertificate.validTo.toISOString(),
+          renewsAt: new Date(servedCertificate.validTo.getTime() - RENEW_BEFORE_EXPIRY_MS).toISOString(),
+        }
+  const extra = { certificate }
+  if (isGatewayError(code))
+    return result('bad', ...explainNoResponse(site, diagnostics.listeners, `Traefik returned ${code}`), extra)
+  if (code === 503)
+    return result(
+      'bad',
+      'No healthy tasks',
+      'No task is running, or none has passed its health check yet.',
+      extra,
+    )
+  if (code >= 500) return result('bad', `Responds with ${code}`, 'Check the app’s logs.', extra)
+  if (isPlain404 && proxy?.isTooOld === true)
+    return result(
+      'bad',
+      'Traefik is too old',
+      `Docker Engine 29 rejects this version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
+      extra,
+    )
+  if (isPlain404 && proxy !== null && diagnostics.traefikError !== null)
+    return result('bad', 'Traefik rejected the route', diagnostics.traefikError, extra)
+  if (isPlain404 && proxy !== null)
+    return result(
+      'warn',
+      'Traefik has no route yet',
+      'Traefik picks up new labels within 15 seconds. If this persists, the 404 comes from the app.',
+      extra,
+    )
+  if (servedCertificate !== null && isDefault(servedCertificate))
+    return result(
+      'warn',
+      NO_CERTIFICATE_TEXT,
+      diagnostics.traefikError ??
+        'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.',
+    )
+  if (certificate !== null && servedCertificate?.trusted === false) {
+    if (servedCertificate.validTo.getTime() < now)
+      return result('bad', 'Certificate expired', diagnostics.traefikError ?? 'Check Traefik’s logs.', extra)
+    return certificate.staging
+      ? result(
+          'warn',
+          'Staging certificate',
+          'Browsers do not trust it. Turn off staging in Traefik’s settings.',
+          extra,
+        )
+      : result('warn', 'Certificate not trusted', `It was issued by ${certificate.issuer}.`, extra)
+  }
+  return result('ok', code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', extra)
+}
+
+type Reason = [text: string, hint: string]
+
+/** A published port refuses connections if the app is not listening or if the routing mesh is broken. */
+function explainRefusal(site: Site, { listeners }: Diagnostics, node: string): Reason {
+  const { app, port, url } = site
+  if (listeners?.some((each) => each.port === port && !each.isLocal) !== true)
+    return explainNoResponse(site, listeners, `${node} refused the connection`)
+  return [
+    `${node} is not forwarding requests`,
+    `${app} is listening on port ${port}, but port ${url.port} on ${node} is not responding. Docker’s routing mesh needs the ip_vs kernel module on that node.`,
+  ]
+}
+
+/** @param symptom the observed failure, such as "Traefik returned 502" */
+function explainNoResponse({ app, port }: Site, listeners: readonly Listener[] | null, symptom: string): Reason {
+  const text = `${app} is not responding on port ${port}`
+  if (listeners === null)
+    return [text, `${symptom}. Check that the app listens on that port on all addresses (0.0.0.0).`]
+  if (listeners.length === 0) return [text, 'It is not listening on any port. Check its logs.']
+  const listener = listeners.find((each) => each.port === port)
+  if (listener?.isLocal === true)
+    return [
+      text,
+      'It listens only on 127.0.0.1, which is unreachable from outside the container. Have it listen on 0.0.0.0.',
+    ]
+  if (listener?.address !== undefined)
+    return [text, `It listens only on ${listener.address}, its address on one network. Have it listen on 0.0.0.0.`]
+  if (listener !== undefined) return [text, `It listens on that port, but ${symptom}. Check its logs.`]
+  const others = formatList(listeners.map((each) => String(each.port)))
+  return [text, `It listens on port ${others}. Change the app’s port, or have it listen on $PORT.`]
+}
+
+const isPrivate = (address: string): boolean =>
+  /^(?:10\.|127\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd])/i.test(
+    address,
+  )

@@ -1,0 +1,287 @@
+// Distributes a built image to the nodes. Without a registry, the builder pushes over SSH to a registry embedded
+// in Swarmdeck, and the other nodes pull from it. Only missing layers are transferred. Every node references the
+// image by the same digest, so Docker does not try to pull it again after the tunnel closes.
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { formatTimeout } from '../../core/actions/deadlines.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { pushImage } from '../images/index.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
+import { streamOutput } from '../../core/actions/streamOutput.ts'
+import { changeNode } from '../nodes/index.ts'
+import { checkCredentials, decodeRegistryAuth, encodeRegistryAuth } from '../registries/index.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import type { ImageRegistry } from '../../core/store/imageRegistry.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
+
+/** Must be the same on every node, because it is part of the image name. */
+const TUNNEL_PORT = 47_271
+export const localImageName = (app: string): string => `127.0.0.1:${TUNNEL_PORT}/${app}`
+/** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
+export const imageName = (app: string, registry: string): string =>
+  registry === '' ? localImageName(app) : `${registry}/${app}`
+
+const MAX_PARALLEL_PULLS = 4
+/** A node that takes longer to pull the image is skipped. */
+const PULL_TIMEOUT_MS = 30 * 60_000
+/** Retry interval while another transfer is using the node's tunnel port. */
+const PORT_RETRY_INTERVAL_MS = 2000
+
+export interface DistributeOptions {
+  /** `NAME:TAG` on the builder. */
+  readonly image: string
+  readonly builder: SwarmNode
+  /** The target nodes, excluding the builder. */
+  readonly nodes: readonly SwarmNode[]
+  /** Set on every node that has the image. */
+  readonly label: string
+}
+
+export interface DistributionResult {
+  /** Referenced by digest. */
+  readonly image: string
+  /** The nodes that have the image. */
+  readonly nodeIds: ReadonlySet<string>
+  /** Hostnames of the skipped nodes, each with the reason. */
+  readonly missing: readonly string[]
+}
+
+/**
+ * Skips nodes that cannot receive the image, so no task is scheduled there. Throws `ssh.*` or a push error.
+ * @param manager returns a manager's engine, waiting for a reconnect if necessary
+ */
+export async function* distributeOverSsh(
+  { image, builder, nodes, label }: DistributeOptions,
+  tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
+  manager: (signal: AbortSignal) => Promise<Engine>,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, DistributionResult> {
+  const registry = await tools.imageRegistry()
+  const from = await tools.nodeHost(builder.id, signal)
+  const pinned = yield* streamOutput(async (log) => {
+    const digest = await withRegistryTunnel(registry, from, log, signal, async () =>
+      pushImage(await from.engine(signal), image, encodeRegistryAuth(credentialsOf(registry)), log, signal),
+    )
+    return `${image.slice(0, image.lastIndexOf(':'))}@${digest}`
+  })
+  await setImageLabel(manager, builder, label, true, signal)
+  yield { detail: `Sending missing layers to ${pluralize(nodes.length, 'node')}` }
+  const pulled = yield* streamOutput((log) =>
+    pullOnNodes(nodes, { image: pinned, label }, { registry, tools, manager }, log, signal),
+  )
+  return { image: pinned, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
+}
+
+interface CopyOptions {
+  /** Referenced by digest. */
+  readonly image: string
+  /** A node that has the image, or null if none does. */
+  readonly from: SwarmNode | null
+  /** The nodes that are missing the image. */
+  readonly nodes: readonly SwarmNode[]
+  readonly label: string
+}
+
+/** Copies a previously distributed image to more nodes. Throws `ssh.*` or a push error. */
+export async function copyImage(
+  { image, from, nodes, label }: CopyOptions,
+  tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
+  manager: (signal: AbortSignal) => Promise<Engine>,
+  signal: AbortSignal,
+): Promise<Pick<DistributionResult, 'missing'>> {
+  const registry = await tools.imageRegistry()
+  const silent = (): void => {}
+  if (from !== null) {
+    // Only layers that the embedded registry lacks are uploaded.
+    const host = await tools.nodeHost(from.id, signal)
+    const [repo = '', digest = ''] = image.split('@')
+    const tag = digest.slice('sha256:'.length).slice(0, 12)
+    const engine = await host.engine(signal)
+    const tagRequest = {
+      method: 'POST',
+      path: `/images/${image}/tag`,
+      query: { repo, tag },
+      about: image,
+    } as const
+    await engineRequest(engine, tagRequest, signal)
+    await withRegistryTunnel(registry, host, silent, signal, () =>
+      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), silent, signal),
+    )
+  }
+  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, silent, signal)
+}
+
+interface TransferDeps {
+  readonly registry: ImageRegistry
+  readonly tools: Pick<ActionTools, 'nodeHost'>
+  readonly manager: (signal: AbortSignal) => Promise<Engine>
+}
+
+/** Pulls the image from the embedded registry on each node, skipping nodes that fail. */
+async function pullOnNodes(
+  nodes: readonly SwarmNode[],
+  { image, label }: Pick<CopyOptions, 'image' | 'label'>,
+  { registry, tools, manager }: TransferDeps,
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<{ readonly nodeIds: Set<string>; readonly missing: readonly string[] }> {
+  const nodeIds = new Set<string>()
+  const missing: string[] = []
+  const pullOnNode = async (node: SwarmNode): Promise<void> => {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(PULL_TIMEOUT_MS)])
+    try {
+      const host = await tools.nodeHost(node.id, deadline)
+      await withRegistryTunnel(registry, host, log, deadline, async () =>
+        pullImage(await host.engine(deadline), image, async () => encodeRegistryAuth(credentialsOf(registry)), deadline),
+      )
+      await setImageLabel(manager, node, label, true, signal)
+      nodeIds.add(node.id)
+      log(`${node.hostname} has the image`)
+    } catch (error) {
+      signal.throwIfAborted()
+      const reason = summarizeError(error)
+      missing.push(`${node.hostname} (${reason})`)
+      log(`Skipped ${node.hostname}: ${reason}`)
+      // The label may be left over from an earlier build of the same commit.
+      if (node.labels[label] !== undefined) await setImageLabel(manager, node, label, false, signal)
+    }
+  }
+  await forEachConcurrent(nodes, MAX_PARALLEL_PULLS, pullOnNode)
+  return { nodeIds, missing: missing.sort() }
+}
+
+/** Example: `3 of 4 nodes have the image; skipped: node3 (its disk is full)`. */
+export const describeDistribution = ({ nodeIds, missing }: DistributionResult): string =>
+  `${nodeIds.size} of ${pluralize(nodeIds.size + missing.length, 'node')} have the image${missing.length === 0 ? '' : `; skipped: ${formatList(missing)}`}`
+
+const setImageLabel = async (
+  manager: (signal: AbortSignal) => Promise<Engine>,
+  node: SwarmNode,
+  label: string,
+  hasImage: boolean,
+  signal: AbortSignal,
+): Promise<unknown> =>
+  changeNode(
+    await manager(signal),
+    node.id,
+    ({ Spec: spec }) => {
+      const { [label]: _, ...others } = spec.Labels ?? {}
+      return { ...spec, Labels: hasImage ? { ...others, [label]: '1' } : others }
+    },
+    signal,
+  )
+
+function summarizeError(error: unknown): string {
+  // A dropped SSH connection throws plain errors.
+  if (!(error instanceof AppError))
+    return /not connected|socket|connection/i.test(String(error)) ? 'it cannot be reached' : String(error)
+  if (/no space left on device/i.test(error.message)) return 'its disk is full'
+  if (error.code.startsWith('ssh.hostKey')) return 'its host key is not trusted yet'
+  if (/^ssh\.(?:auth|secret|passphrase)/.test(error.code)) return 'its credentials are missing'
+  if (/^(?:ssh|link|nodeLink)\./.test(error.code)) return 'it cannot be reached'
+  return error.message.replace(/^The image \S+ could not be pulled: /, '').replace(/\.$/, '')
+}
+
+/** Checks the credentials before a long build. Throws `registry.refused` or `registry.unreachable`. */
+export async function checkRegistry(
+  builder: Engine,
+  image: string,
+  login: string | null,
+  signal: AbortSignal,
+): Promise<void> {
+  const credentials = decodeRegistryAuth(login)
+  if (credentials !== null) await checkCredentials(builder, image.split('/', 1)[0] ?? '', credentials, signal)
+}
+
+/** Returns the image reference with its digest. Throws `registry.refused` or `registry.unreachable`. */
+export const pushToRegistry = (
+  builder: Engine,
+  image: string,
+  login: string | null,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, string> =>
+  streamOutput(async (log) => {
+    const push = () => pushImage(builder, image, login, log, signal)
+    const digest = await push().catch((error: unknown) => {
+      // Garbage collection ran during the push and deleted layers that no manifest referenced yet.
+      if (error instanceof AppError && /blob unknown|unknown blob/i.test(error.message)) return push()
+      throw error
+    })
+    return `${image}@${digest}`
+  })
+
+const credentialsOf = ({ login }: ImageRegistry) => ({ ...login, serveraddress: `127.0.0.1:${TUNNEL_PORT}` })
+
+/** Opens a reverse tunnel from the node to the embedded registry while `work` runs. */
+async function withRegistryTunnel<T>(
+  { serve }: ImageRegistry,
+  host: Host,
+  log: (line: string) => void,
+  signal: AbortSignal,
+  work: () => Promise<T>,
+): Promise<T> {
+  const stop = await listen(host, serve, log, signal)
+  try {
+    return await work()
+  } finally {
+    stop()
+  }
+}
+
+const PORT_TIMEOUT_MS = 60 * 60_000
+
+/** Waits if the node is receiving another image, from this or another Swarmdeck instance. */
+async function listen(
+  host: Host,
+  serve: ImageRegistry['serve'],
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<() => void> {
+  if (host.listen === undefined)
+    throw new AppError('ssh.forwardRefused', `${host.address} cannot connect back to Swarmdeck.`)
+  let refusals = 0
+  const tryListen = async (): Promise<(() => void) | undefined> => {
+    try {
+      return await host.listen?.(TUNNEL_PORT, serve, signal)
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
+      // The port may have just been freed. Only a second refusal proves that forwarding is disabled.
+      refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
+      if (refusals === 2) throw error
+      return undefined
+    }
+  }
+  const close = await waitUntil({
+    read: tryListen,
+    isDone: Boolean,
+    onWait: (_, attempt) => {
+      if (attempt === 1) log(`Waiting for ${host.address}, which may be receiving another image`)
+    },
+    intervalMs: PORT_RETRY_INTERVAL_MS,
+    timeoutMs: PORT_TIMEOUT_MS,
+    signal,
+  })
+  if (close !== undefined) return close
+  throw new AppError(
+    'timeout',
+    `Port ${TUNNEL_PORT} on ${host.address} was in use for ${formatTimeout(PORT_TIMEOUT_MS)}.`,
+    {
+      hint: 'Swarmdeck sends images through this port. Wait for the other transfer, or stop the program that uses the port.',
+    },
+  )
+}
+
+async function isPortInUse(host: Host, signal: AbortSignal): Promise<boolean> {
+  try {
+    const socket = await host.connect?.('127.0.0.1', TUNNEL_PORT, signal)
+    socket?.destroy()
+    return socket !== undefined
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,123 @@
+// Monitors canaries: increases their traffic in steps, sends it back to the live version if they fail, and
+// promotes them after 30 minutes at 100%. Also restores traffic if a canary was removed manually. Runs only in
+// the process that holds the lease.
+import type { Action } from '../../../shared/actions/index.ts'
+import { nextShare, SHARE_STEP_MS, weightKey } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { App } from '../../../shared/model/app.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Log } from '../../core/deps.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { WatchedApp } from './watchCommits.ts'
+
+const POLL_INTERVAL_MS = 15_000
+/** The old version keeps running this long, so that traffic can be switched back instantly. */
+const PROMOTE_AFTER_MS = 30 * 60_000
+/** Actions can take minutes, so the same one is not started again within this time. */
+const RETRY_DELAY_MS = 15 * 60_000
+/** Up to this many error lines never trigger a rollback, however low the baseline was. */
+const TOLERATED_ERRORS_PER_MINUTE = 10
+
+const CONCURRENCY = 4
+
+interface PeriodicOptions<T> {
+  readonly intervalMs: number
+  readonly all: () => readonly T[]
+  readonly holdsLease: () => boolean
+  readonly log: Log
+}
+
+export interface CanaryMonitorDeps {
+  readonly apps: () => readonly WatchedApp[]
+  /** Counts a service's error lines in the last minute. Null if the log cannot be read. */
+  readonly errors: (connectionId: string, serviceId: string) => Promise<number | null>
+  readonly run: (connectionId: string, action: Action) => Promise<unknown>
+  readonly log: Log
+}
+
+/** Runs `work` for every item on each interval. Runs never overlap. Returns a function that stops the job. */
+export function forEachPeriodically<T>(
+  { intervalMs, all, holdsLease, log }: PeriodicOptions<T>,
+  work: (item: T, signal: AbortSignal) => Promise<void>,
+): () => void {
+  const failureMessage = 'App maintenance failed'
+  return startPeriodicJob({
+    intervalMs,
+    holdsLease,
+    log,
+    failureMessage,
+    failureLevel: 'warn',
+    run: (signal) =>
+      forEachConcurrent(all(), CONCURRENCY, (item) =>
+        work(item, signal).catch((error: unknown) => {
+          if (!signal.aborted) log('warn', failureMessage, { error: String(error) })
+        }),
+      ),
+  })
+}
+
+/** Returns a function that stops monitoring. */
+export function monitorCanaries({ apps, errors, run, log }: CanaryMonitorDeps, holdsLease: () => boolean): () => void {
+  const startedAt = new Map<string, number>()
+  const check = async (watched: WatchedApp): Promise<void> => {
+    const { connectionId, app } = watched
+    const { next } = app
+    const hasTraffic = !watched.readOnly && next !== null && next.percent > 0
+    const errorCount = hasTraffic ? await errors(connectionId, next.serviceId) : null
+    const now = Date.now()
+    const action = getDueAction(watched, now, errorCount)
+    if (action === null) return
+    const key = [connectionId, app.name, app.next?.since, JSON.stringify(action)].join(' ')
+    if (now - (startedAt.get(key) ?? 0) < RETRY_DELAY_MS) return
+    startedAt.set(key, now)
+    try {
+      await run(connectionId, action)
+    } catch (error) {
+      if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
+      // Only a user can confirm. Returning the requests shows the reason on the app's page and ends the retries.
+      const why = 'Replacing the old version can leave its data behind and needs your confirmation.'
+      await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
+    }
+  }
+  return forEachPeriodically({ intervalMs: POLL_INTERVAL_MS, all: apps, holdsLease, log }, check)
+}
+
+/** @param errors the canary's error lines in the last minute, or null if unknown */
+export function getDueAction(
+  { app, service, next: canary, readOnly }: Omit<WatchedApp, 'connectionId'>,
+  now: number,
+  errors: number | null,
+): Action | null {
+  const { name, next } = app
+  if (readOnly) return null
+  // The canary is gone. An empty settings change removes the leftover zero weight.
+  if (next === null)
+    return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
+  const why = next.percent === 0 ? null : getRollbackReason(next, canary, errors)
+  if (why !== null) return { kind: 'app.share', app: name, percent: 0, grows: false, why }
+  if (next.running === 0 || next.running < next.desired) return null
+  const sinceMs = now - Date.parse(next.since)
+  if (next.percent === 100) return sinceMs < PROMOTE_AFTER_MS ? null : { kind: 'app.settle', app: name, keep: 'next' }
+  return next.grows && sinceMs >= SHARE_STEP_MS
+    ? { kind: 'app.share', app: name, percent: nextShare(next.percent), grows: true, why: '' }
+    : null
+}
+
+/** Returns null if the canary is healthy. */
+function getRollbackReason(
+  { since, errorsBefore }: NonNullable<App['next']>,
+  canary: WatchedApp['next'],
+  errors: number | null,
+): string | null {
+  if (canary?.health === 'crashLooping') return 'Its tasks keep crashing.'
+  if (canary?.tasks.some((task) => isRestart(task, Date.parse(since))) === true)
+    return 'One of its tasks exited.'
+  return errors !== null && errors > TOLERATED_ERRORS_PER_MINUTE && errors > 2 * (errorsBefore ?? 0)
+    ? `It logged ${errors} error lines in one minute, up from ${errorsBefore ?? 0}.`
+    : null
+}
+
+/** Whether the task replaces one that exited unexpectedly. */
+const isRestart = ({ restarts, createdAt }: Task, since: number): boolean =>
+  restarts > 0 && Date.parse(createdAt) > since

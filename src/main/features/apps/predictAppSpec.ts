@@ -1,0 +1,34 @@
+// Predicts an app's service spec after an action, so that the data guard can assess it before anything is built.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { scaledTo } from '../storage/index.ts'
+import { withVersion } from './appSpec.ts'
+import { findBuiltVersion, findService } from './canary.ts'
+import { canaryName, promoteCanarySpec } from './canarySpec.ts'
+import { planSettingsChange, type ChangeApp } from './changeApp.ts'
+
+export type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
+
+/** A canary counts as the app itself: it mounts the same volumes and receives its requests. */
+export async function predictAppSpec(
+  action: AppAction,
+  spec: RawSpec,
+  { engine, tools, signal }: ActionContext,
+): Promise<RawSpec> {
+  const { app } = action
+  const applySettings = async (settings: ChangeApp): Promise<RawSpec> =>
+    (await planSettingsChange(engine, settings, tools, async () => '…', signal)).apply(spec)
+  if (action.kind === 'app.settings') return applySettings(action)
+  if (action.kind === 'app.settle') {
+    const next = action.keep === 'next' ? await findService(engine, canaryName(app), signal) : null
+    return next === null ? spec : promoteCanarySpec(spec, next.Spec, app)
+  }
+  if (action.kind !== 'app.deploy')
+    return withVersion(spec, app, (await findBuiltVersion(engine, app, action.image, signal)).version)
+  const { volumes, replicas, commit } = action
+  const mounted = volumes === undefined ? spec : await applySettings({ kind: 'app.settings', app, volumes })
+  // The image does not exist yet. Once built, it can reach every node.
+  const updated = withVersion(mounted, app, { image: 'not-built-yet', commit })
+  return replicas === undefined ? updated : scaledTo(updated, replicas)
+}

@@ -1,0 +1,240 @@
+// Creates a preview: resolves its branch and environment, then deploys it like any other app.
+import { toBuildFields } from '../deployLatestCommit.ts'
+import { deployApp as deployWish } from '../../../../shared/actions/apps.ts'
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
+import {
+  isSameOrigin,
+  readPreviewMark,
+  originOf,
+  previewNames,
+  readPreviewSettings,
+  previewsOf,
+} from '../../../../shared/apps/appPreviews.ts'
+import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
+import { getDatabaseResources } from '../../../../shared/databases/databaseRecord.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { PreviewMark } from '../../../../shared/model/appPreview.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import { consequence } from '../../../core/actions/consequence.ts'
+import type { PreviewBody } from '../../../core/actions/define.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { readService } from '../../../core/state/read/rawService.ts'
+import { labelsOf } from '../appSpec.ts'
+import { noAddress } from '../../../core/proxy/proxy.ts'
+import { deployApp } from '../deployApp.ts'
+import { resolveAppResources } from '../resolveAppResources.ts'
+import type { AppTools } from '../tools.ts'
+import { environmentOf, inheritEnvironment, describeSharedResources, getSharedResources, type Environment } from './inheritance.ts'
+
+type CreatePreviewAction = ActionOf<'app.preview'>
+
+/** Throws `engine.notFound`, or `input.invalid` if the app is itself a preview. */
+export async function readParentApp(engine: Engine, app: string, signal: AbortSignal) {
+  const { Spec: spec } = await readService(engine, app, signal)
+  const labels = labelsOf(spec)
+  const record = readAppRecord(labels)
+  if (record === null) throw new AppError('engine.notFound', `There is no app ${app}.`)
+  const mark = readPreviewMark(labels)
+  if (mark !== null)
+    throw new AppError('input.invalid', `${app} is already a preview.`, {
+      field: 'app',
+      hint: `Create the preview from ${mark.of} instead.`,
+    })
+  return { spec, labels, record }
+}
+
+/** Resolves the requested branch or pull request to a Git ref. Throws `input.invalid` or `git.*`. */
+async function resolveOrigin(
+  { app: of, branch, pullRequest: number, automatic }: CreatePreviewAction,
+  url: string,
+  { repositories }: AppTools,
+  maxAgeMs: number,
+  signal: AbortSignal,
+): Promise<{ readonly mark: PreviewMark; readonly ref: string }> {
+  if (branch !== undefined && number === undefined) {
+    // Verify that it is a branch, because Git would also accept a tag, a commit or a fork's ref.
+    const isBranch = maxAgeMs > 0 || (await repositories.branches(url, signal, branch)).commits.has(branch)
+    if (!isBranch)
+      throw new AppError('input.invalid', `The repository has no branch ${branch}.`, { field: 'branch' })
+    return { mark: { of, branch, pullRequest: null, isFork: false }, ref: branch }
+  }
+  if (branch !== undefined || number === undefined)
+    throw new AppError('input.invalid', 'Specify either a branch or a pull request.', { field: 'branch' })
+  const found = await repositories.pullRequest(url, number, maxAgeMs, signal)
+  const { isFork } = found
+  if (!found.isOpen || (isFork && automatic))
+    throw new AppError(
+      'input.invalid',
+      `Pull request #${number} ${found.isOpen ? 'comes from a fork and can only be built manually' : 'is closed'}.`,
+      { field: 'pullRequest' },
+    )
+  const pullRequest = { number, title: found.title.slice(0, 200), url: found.url }
+  return { mark: { of, branch: found.branch, pullRequest, isFork }, ref: isFork ? found.ref : found.branch }
+}
+
+/** A rebuilt preview keeps the databases that were attached to it. */
+const withDatabases = (
+  base: Environment,
+  current: Environment,
+  own: ReturnType<typeof getDatabaseResources>,
+): Environment => ({
+  ...base,
+  env: {
+    ...base.env,
+    ...Object.fromEntries(Object.entries(current.env).filter(([name]) => own.variables.includes(name))),
+  },
+  secrets: [...base.secrets, ...current.secrets.filter((name) => own.secrets.includes(name))],
+  networks: [...base.networks, ...current.networks.filter((name) => own.networks.includes(name))],
+})
+
+async function planPreview(
+  engine: Engine,
+  action: CreatePreviewAction,
+  tools: AppTools,
+  maxAgeMs: number,
+  signal: AbortSignal,
+) {
+  const { app } = action
+  const { spec, labels, record } = await readParentApp(engine, app, signal)
+  const origin = await resolveOrigin(action, record.source.url, tools, maxAgeMs, signal)
+  const state = await tools.clusterState(signal)
+  const services = [...state.services.values()]
+  const existing = previewsOf(app, services).find((each) =>
+    isSameOrigin(readPreviewMark(each.labels) ?? origin.mark, origin.mark),
+  )
+  const mark = {
+    ...origin.mark,
+    pullRequest: origin.mark.pullRequest ?? readPreviewMark(existing?.labels ?? {})?.pullRequest ?? null,
+  }
+  const address = readAppAddress(app, labels) ?? noAddress
+  const names =
+    existing === undefined
+      ? previewNames(mark, address.domains[0] ?? '', services)
+      : { name: existing.name, domain: readAppAddress(existing.name, existing.labels)?.domains[0] ?? '' }
+  if (tools.isChanging(names.name))
+    throw new AppError('engine.conflict', `${names.name} is currently being deployed or removed.`, {
+      hint: 'Wait for that operation to finish.',
+    })
+  const own = environmentOf(spec, state)
+  const base = inheritEnvironment(own, readPreviewSettings(labels), { ...mark, ...names })
+  const environment =
+    existing === undefined
+      ? base
+      : withDatabases(
+          base,
+          environmentOf((await readService(engine, existing.id, signal)).Spec, state),
+          getDatabaseResources(existing.name, services),
+        )
+  const shares = getSharedResources(own, environment, mark.isFork ? [] : record.buildSecrets)
+  const source = { ...record.source, ref: origin.ref }
+  return {
+    ...names,
+    mark,
+    source,
+    record,
+    address,
+    environment,
+    shares,
+    state,
+    isThere: existing !== undefined,
+  }
+}
+
+/** The dialog refreshes every few seconds, so it uses cached responses. */
+const DIALOG_CACHE_MS = 60_000
+
+/** Throws the `createPreview` errors that can be detected without cloning. */
+export async function previewCreatePreview(
+  engine: Engine,
+  action: CreatePreviewAction,
+  tools: AppTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const plan = await planPreview(engine, action, tools, DIALOG_CACHE_MS, signal)
+  const { name, domain, mark, environment, isThere: exists, address } = plan
+  const { secrets, networks } = environment
+  await resolveAppResources(engine, plan.state, { app: name, domain, secrets, networks }, tools, '', signal)
+  const removalTrigger = mark.pullRequest === null ? 'the branch is deleted' : 'the pull request closes'
+  return {
+    title: `Preview ${originOf(mark)} of ${action.app}?`,
+    intro: mark.isFork ? '' : `Change what it shares under Previews ▸ Settings on the page of ${action.app}.`,
+    consequences: [
+      ...(mark.isFork
+        ? [
+            consequence(
+              'bad',
+              'Code from a fork is built and run on your nodes.',
+              'Review the changes first. Later commits are not built automatically.',
+            ),
+          ]
+        : []),
+      consequence(
+        'busy',
+        exists
+          ? `${name} is rebuilt with the current preview settings.`
+          : `${name} starts 1 task, ${domain === '' ? 'on a free port of every node' : `at ${domain}`}.`,
+        exists
+          ? 'Its volumes keep their data. Changes to its own settings are replaced.'
+          : domain === ''
+            ? ''
+            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` It asks for the password of ${address.user}.`}`,
+      ),
+      ...describeSharedResources(action.app, plan.shares, exists ? { ...environment, volumes: [] } : environment),
+      consequence(
+        'ok',
+        `${mark.isFork ? 'It' : 'It deploys new commits and'} is removed when ${removalTrigger}.`,
+        'Its images and volumes are removed with it.',
+      ),
+    ],
+    confirm: exists ? 'Rebuild preview' : 'Create preview',
+    destructive: false,
+    typedName: null,
+    note: exists ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
+  }
+}
+
+/** Throws `input.invalid`, `engine.conflict` if the requested commit is not the latest, or a `deployApp` error. */
+export async function createPreview(
+  engine: Engine,
+  action: CreatePreviewAction,
+  tools: AppTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const { name, domain, mark, source, record, address, environment } = await planPreview(
+    engine,
+    action,
+    tools,
+    0,
+    signal,
+  )
+  const { type, port, dockerfile } = record
+  const found = await tools.repositories.inspect(source, { type, port }, signal)
+  if (action.commit !== undefined && !found.commit.startsWith(action.commit))
+    throw new AppError(
+      'engine.conflict',
+      `${originOf(mark)} has a newer commit: ${found.commit.slice(0, 7)}.`,
+      {
+        hint: 'Review the new changes, then try again.',
+      },
+    )
+  const headers = { ...address.headers, 'X-Robots-Tag': 'noindex' }
+  const deploy = deployWish.schema.parse({
+    kind: 'app.deploy',
+    app: name,
+    preview: mark,
+    source,
+    context: tools.cacheContext(found.context),
+    ...toBuildFields(found, dockerfile),
+    port,
+    replicas: 1,
+    ...environment,
+    ...(domain === '' ? { domain } : { address: { ...address, domains: [domain], headers } }),
+    target: record.target ?? '',
+    buildOn: record.buildOn,
+    registry: record.registry,
+    healthCheck: record.healthCheck,
+    autoDeploy: !mark.isFork,
+  })
+  return deployApp(engine, deploy, tools, signal)
+}

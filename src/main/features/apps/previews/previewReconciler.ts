@@ -1,0 +1,240 @@
+// Keeps an app's previews in sync with its repository: creates the ones its settings call for and removes those
+// whose branch or pull request is gone. Nothing is removed while the repository cannot be read.
+import { action, type Action, type ActionInput } from '../../../../shared/actions/index.ts'
+import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
+import {
+  matchesAnyPattern,
+  isAutomatic,
+  isDismissed,
+  isSameOrigin,
+  readPreviewMark,
+  previewNames,
+  readPreviewSettings,
+} from '../../../../shared/apps/appPreviews.ts'
+import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
+import type { AppSource } from '../../../../shared/model/app.ts'
+import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/appPreview.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { pluralize } from '../../../core/actions/consequence.ts'
+import type { Branches } from '../../../core/git/cloneGit.ts'
+import type { AppStore } from '../../../core/store/appStore.ts'
+import { shouldResumeDeploy } from '../recordBuild.ts'
+import type { FollowedBranch } from '../watchCommits.ts'
+import type { Repositories } from './repositories.ts'
+
+type LabeledService = Pick<Service, 'name' | 'labels'>
+
+/** A connected cluster that is not read-only. */
+export interface PreviewCluster {
+  readonly id: string
+  readonly services: () => readonly LabeledService[]
+  readonly repositories: Repositories
+  /** Whether an operation on the named service is in progress. */
+  readonly isChanging: (name: string) => boolean
+  readonly run: (input: Action) => Promise<unknown>
+}
+
+interface Preview {
+  readonly name: string
+  readonly mark: PreviewMark
+  readonly url: string
+}
+
+/** A branch that should have a preview. */
+interface DesiredPreview {
+  readonly mark: PreviewMark
+  readonly commit: string
+}
+
+/** Applies between webhook deliveries. GitHub allows 60 unauthenticated requests per hour. */
+const PULL_REQUEST_POLL_INTERVAL_MS = 5 * 60_000
+/** How long to wait before retrying a preview that was rejected before its build started. */
+const RETRY_DELAY_MS = 30 * 60_000
+
+export class PreviewReconciler {
+  readonly #store: Pick<AppStore, 'builds' | 'forget'>
+  readonly #reports = new Map<string, PreviewReport>()
+  readonly #rejected = new Map<
+    string,
+    { readonly commit: string; readonly at: number; readonly why: string }
+  >()
+  /** The most recently started preview per app. Tracked here because it has no service until it is built. */
+  readonly #lastStarted = new Map<string, string>()
+
+  /** Remembers webhooks that arrive while the app is being deployed, for example after a merge. */
+  readonly #pushed = new Set<string>()
+
+  constructor(store: Pick<AppStore, 'builds' | 'forget'>) {
+    this.#store = store
+  }
+
+  report(connectionId: string, app: string): PreviewReport {
+    return this.#reports.get(`${connectionId} ${app}`) ?? { problems: [], missing: [] }
+  }
+
+  /** Returns one entry per app that has previews or creates them automatically. */
+  followed(cluster: PreviewCluster): FollowedBranch[] {
+    const urls = new Map<string, string>()
+    for (const { name, labels } of cluster.services()) {
+      const url = readAppRecord(labels)?.source.url
+      if (url === undefined) continue
+      const of = readPreviewMark(labels)?.of
+      if (of !== undefined && !urls.has(of)) urls.set(of, url)
+      if (of === undefined && isAutomatic(readPreviewSettings(labels))) urls.set(name, url)
+    }
+    for (const key of this.#reports.keys())
+      if (key.startsWith(`${cluster.id} `) && !urls.has(key.slice(cluster.id.length + 1)))
+        this.#reports.delete(key)
+    return [...urls].map(([app, url]) => ({
+      id: `previews ${cluster.id} ${app}`,
+      repository: { connectionId: cluster.id, url, follower: `previews of ${app}` },
+      look: (signal, isPushed) => this.reconcile(cluster, app, isPushed, signal),
+    }))
+  }
+
+  /** @param isPushed whether a webhook reported a change */
+  async reconcile(cluster: PreviewCluster, app: string, isPushed: boolean, signal: AbortSignal): Promise<void> {
+    const key = `${cluster.id} ${app}`
+    if (isPushed) this.#pushed.add(key)
+    if (cluster.isChanging(app)) return
+    const maxAgeMs = this.#pushed.delete(key) ? 0 : PULL_REQUEST_POLL_INTERVAL_MS
+    const problems = new Set<string>()
+    const tryOrReport = <T>(work: Promise<T>): Promise<T | null> =>
+      work.catch((error: unknown) => {
+        signal.throwIfAborted()
+        problems.add(errorMessage(error))
+        return null
+      })
+    const run = (input: ActionInput) => cluster.run(action.parse(input))
+    const service = cluster.services().find(({ name }) => name === app)
+    const previews = previewsIn(cluster, app)
+    if (service === undefined) {
+      for (const { name } of previews.filter((each) => !cluster.isChanging(each.name)))
+        await tryOrReport(run({ kind: 'app.remove', app: name, because: `${app} was removed` }))
+      return
+    }
+    const source = readAppRecord(service.labels)?.source
+    if (source === undefined) return
+    const { repositories } = cluster
+    const settings = readPreviewSettings(service.labels)
+    const branches = await tryOrReport(repositories.branches(source.url, signal))
+    const needsPullRequests = settings.pullRequests || previews.some(({ mark }) => mark.pullRequest !== null)
+    const open =
+      branches && needsPullRequests ? await tryOrReport(repositories.pullRequests(source.url, maxAgeMs, signal)) : null
+
+    const getRemovalReason = async ({ mark: { branch, pullRequest, isFork }, url }: Preview): Promise<string | null> => {
+      // A repository without any branch is being moved or restored.
+      if (branches === null || branches.commits.size === 0) return null
+      const isListed = isFork || branches.commits.has(branch)
+      if (!isListed && !(await repositories.branches(url, signal, branch)).commits.has(branch))
+        return `the branch ${branch} was deleted`
+      if (pullRequest === null || open === null || open.some(({ number }) => number === pullRequest.number))
+        return null
+      const { isOpen } = await repositories.pullRequest(url, pullRequest.number, maxAgeMs, signal)
+      return isOpen ? null : `pull request #${pullRequest.number} is closed`
+    }
+    for (const preview of previews) {
+      const because = await tryOrReport(getRemovalReason(preview))
+      if (because !== null && !cluster.isChanging(preview.name))
+        await tryOrReport(run({ kind: 'app.remove', app: preview.name, because }))
+    }
+
+    const { missing: before } = this.report(cluster.id, app)
+    const isKnown = branches !== null && (open !== null || !settings.pullRequests)
+    const wanted = branches && getDesiredPreviews(service, source, branches, settings.pullRequests ? (open ?? []) : [])
+    const missing = wanted === null ? before : await this.#createMissing(cluster, service, wanted)
+    // When a branch is deleted, also delete the build history of a preview that never started.
+    for (const { name, branch } of before)
+      if (
+        isKnown &&
+        !branches.commits.has(branch) &&
+        !cluster.services().some((each) => each.name === name)
+      ) {
+        this.#store.forget(cluster.id, name)
+        this.#rejected.delete(`${cluster.id} ${name}`)
+      }
+    this.#reports.set(key, { problems: [...problems], missing })
+  }
+
+  /**
+   * Starts at most one preview, so that a new branch pattern does not flood the nodes with builds.
+   * @returns the branches that still have no preview
+   */
+  async #createMissing(
+    cluster: PreviewCluster,
+    app: LabeledService,
+    wanted: readonly DesiredPreview[],
+  ): Promise<PreviewReport['missing']> {
+    const key = `${cluster.id} ${app.name}`
+    const services = cluster.services()
+    const previews = previewsIn(cluster, app.name)
+    const { most: maxPreviews } = readPreviewSettings(app.labels)
+    const domain = readAppAddress(app.name, app.labels)?.domains[0] ?? ''
+    const missing: PreviewReport['missing'] = []
+    let isBuilding = cluster.isChanging(this.#lastStarted.get(key) ?? '')
+    for (const { mark, commit } of wanted) {
+      if (previews.some((each) => isSameOrigin(each.mark, mark))) continue
+      const { name } = previewNames(mark, domain, services)
+      if (cluster.isChanging(name)) continue
+      const pullRequest = mark.pullRequest?.number ?? null
+      const note = (state: PreviewReport['missing'][number]['state'], why: string): void =>
+        void missing.push({ name, branch: mark.branch, pullRequest, state, why })
+      const failure = this.#failureOf(cluster.id, name, commit)
+      if (isDismissed(app.labels, mark.branch, commit))
+        note('removed', 'The next commit recreates the preview')
+      else if (failure !== null) note('failed', failure)
+      else if (previews.length >= maxPreviews) note('waiting', `The limit of ${pluralize(maxPreviews, 'preview')} is reached`)
+      else if (isBuilding) note('waiting', 'Waiting for another preview to finish building')
+      else {
+        const origin = pullRequest === null ? { branch: mark.branch } : { pullRequest }
+        try {
+          await cluster.run(action.parse({ kind: 'app.preview', app: app.name, ...origin, automatic: true }))
+          this.#lastStarted.set(key, name)
+          isBuilding = true
+        } catch (error) {
+          this.#rejected.set(`${cluster.id} ${name}`, { commit, at: Date.now(), why: errorMessage(error) })
+          note('failed', errorMessage(error))
+        }
+      }
+    }
+    return missing
+  }
+
+  /** Returns the earlier failure that prevents retrying this commit, or null. */
+  #failureOf(connectionId: string, name: string, commit: string): string | null {
+    const refused = this.#rejected.get(`${connectionId} ${name}`)
+    if (refused?.commit === commit && Date.now() - refused.at < RETRY_DELAY_MS) return refused.why
+    const builds = this.#store.builds(connectionId, name)
+    const build = builds.find((each) => commit.startsWith(each.commit))
+    return build === undefined || build.state === 'deployed' || shouldResumeDeploy(builds, commit) ? null : build.detail
+  }
+}
+
+const previewsIn = ({ services }: PreviewCluster, app: string): Preview[] =>
+  services().flatMap(({ name, labels }) => {
+    const mark = readPreviewMark(labels)
+    const url = mark?.of === app ? readAppRecord(labels)?.source.url : undefined
+    return mark === null || url === undefined ? [] : [{ name, mark, url }]
+  })
+
+/** Pull requests come first, newest first. Excludes duplicates and the app's own branch. */
+function getDesiredPreviews(
+  { name: of, labels }: LabeledService,
+  source: AppSource,
+  { head, commits }: Branches,
+  open: readonly PullRequest[],
+): DesiredPreview[] {
+  const patterns = readPreviewSettings(labels).branches
+  const requested = open.filter(({ isFork }) => !isFork)
+  const matching = [...commits.keys()].filter((branch) => matchesAnyPattern(patterns, branch))
+  return [...new Set([...requested.map(({ branch }) => branch), ...matching])].flatMap((branch) => {
+    const commit = commits.get(branch)
+    if (commit === undefined || branch === (source.ref || head)) return []
+    // A branch that matches a pattern keeps its preview even after its pull request closes.
+    const pullRequest = matchesAnyPattern(patterns, branch)
+      ? null
+      : (requested.find((each) => each.branch === branch) ?? null)
+    return [{ mark: { of, branch, pullRequest, isFork: false }, commit }]
+  })
+}

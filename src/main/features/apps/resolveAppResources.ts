@@ -1,0 +1,89 @@
+// Resolves the resources that an app action refers to: Traefik, secrets, volumes and networks.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { isTraefik } from '../../../shared/apps/proxyService.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import type { AppResources, DeployApp } from './appSpec.ts'
+import { findNetworks } from './appNetworks.ts'
+import { findVolumes } from './appVolumes.ts'
+import { findProxy } from '../../core/proxy/findProxy.ts'
+import { getHealthTiming } from './healthCheck.ts'
+import { getPlannedProxy } from './proxyStep.ts'
+
+export type ResourceRequest = Pick<ActionOf<'app.settings'>, 'app' | 'address' | 'secrets' | 'volumes' | 'networks'> &
+  Pick<DeployApp, 'domain' | 'proxy'> & {
+    /** Regenerate the existing route's labels for the current Traefik configuration. */
+    readonly renewsRoute?: boolean
+  }
+
+/**
+ * Throws `input.invalid` at `domain` if Traefik cannot route it, or at `secrets` or `networks` if one is missing.
+ * @param fallbackHostname the node for new volumes
+ */
+export async function resolveAppResources(
+  engine: Engine,
+  state: ClusterState,
+  { app, address, domain: singleDomain, proxy: wanted, secrets: names, volumes, networks, renewsRoute }: ResourceRequest,
+  tools: ActionTools,
+  fallbackHostname: string,
+  signal: AbortSignal,
+): Promise<AppResources> {
+  const domain = address === undefined ? singleDomain : address.domains[0]
+  const found = domain
+    ? await findProxy(engine, state, tools, signal)
+    : renewsRoute === true && singleDomain === undefined && address === undefined
+      ? await findProxy(engine, state, tools, signal).catch(() => null)
+      : null
+  const needsSetup = domain !== undefined && domain !== '' && found === null && wanted !== undefined
+  const proxy = needsSetup ? getPlannedProxy(wanted) : found
+  if (domain && proxy === null) {
+    const other = [...state.services.values()].find(({ image }) => isTraefik(image))
+    throw new AppError(
+      'input.invalid',
+      other === undefined
+        ? `Cannot route ${domain}: this swarm has no Traefik.`
+        : `Cannot route ${domain}: ${other.name} is not configured to discover swarm services.`,
+      {
+        field: 'domain',
+        hint:
+          other === undefined
+            ? 'Set up Traefik on the Apps page first, or leave the domain empty.'
+            : 'Enable Traefik’s Swarm provider, or leave the domain empty.',
+      },
+    )
+  }
+  const service = [...state.services.values()].find(({ name }) => name === app)
+  const previousNetworkName = service === undefined ? null : getProxyNetwork(service.labels)
+  const networkId = [...state.networks.values()].find(({ name }) => name === proxy?.network)?.id
+  // A network that has not been created yet has no ID, but Docker also accepts its name.
+  const network = networkId ?? (needsSetup ? (proxy?.network ?? null) : null)
+  const allSecrets = names === undefined || names.length === 0 ? [] : await listObjects(engine, 'secret', signal)
+  const secrets = names?.map((wanted) => {
+    const found = allSecrets.find(({ name }) => name === wanted)
+    if (found === undefined)
+      throw new AppError('input.invalid', `There is no secret ${wanted} in this swarm.`, { field: 'secrets' })
+    return { id: found.id, name: found.name }
+  })
+  return {
+    proxy,
+    needsProxySetup: needsSetup,
+    network,
+    previousNetwork: [...state.networks.values()].find(({ name }) => name === previousNetworkName)?.id ?? null,
+    secrets: secrets ?? null,
+    volumes:
+      volumes === undefined ? null : await findVolumes(engine, state, { app, volumes }, tools, fallbackHostname, signal),
+    networks: networks === undefined ? null : await findNetworks(engine, networks, signal),
+    healthTiming: getHealthTiming(state.nodes.values()),
+  }
+}
+
+/** Returns an empty string if no password was entered. */
+export const toHtpasswdEntry = async (
+  address: ActionOf<'app.settings'>['address'],
+  hashPassword: (password: string) => Promise<string>,
+): Promise<string> =>
+  address?.user && address.password ? `${address.user}:${await hashPassword(address.password)}` : ''

@@ -1,0 +1,93 @@
+// For apps without a registry, copies the image to nodes that lost it or joined later. The source is another node
+// or the embedded registry. Runs only in the process that holds the lease.
+import { z } from 'zod'
+import { appsOf } from '../../../shared/apps/appRecord.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { Log } from '../../core/deps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { versionLabelKey } from './appSpec.ts'
+import { copyImage, localImageName } from './distributeImage.ts'
+
+const CONCURRENCY = 4
+const LIST_TIMEOUT_MS = 15_000
+const COPY_TIMEOUT_MS = 30 * 60_000
+
+export interface SyncImagesDeps {
+  readonly tools: Pick<ActionTools, 'clusterState' | 'nodeHost' | 'imageRegistry' | 'unreachableNodes'>
+  readonly readOnly: boolean
+  /** Returns a manager's engine. */
+  readonly engine: (signal: AbortSignal) => Promise<Engine>
+}
+
+export async function syncImages(
+  { readOnly, tools, engine }: SyncImagesDeps,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  if (readOnly) return
+  const { services, nodes } = await tools.clusterState(signal)
+  const wanted = appsOf(services.values(), nodes.values()).flatMap(({ name, current, versions, next }) =>
+    [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
+      version?.image.startsWith(localImageName(name)) === true
+        ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
+        : [],
+    ),
+  )
+  if (wanted.length === 0) return
+  const unreached = tools.unreachableNodes()
+  const digestsByNode = new Map<SwarmNode, ReadonlySet<string>>()
+  await forEachConcurrent(
+    [...nodes.values()].filter(({ id, state }) => state === 'ready' && !unreached.has(id)),
+    CONCURRENCY,
+    async (node) => {
+      const digests = await listDigests(node, tools, signal).catch(() => null)
+      signal.throwIfAborted()
+      if (digests !== null) digestsByNode.set(node, digests)
+    },
+  )
+  for (const { app, image, label } of wanted) {
+    const nodesWithImage = [...digestsByNode].filter(([, digests]) => digests.has(image)).map(([node]) => node)
+    // An image runs only on the platform it was built for, so the deploy may have skipped some nodes on purpose.
+    const [from] = nodesWithImage
+    const isCompatible = (node: SwarmNode): boolean =>
+      from === undefined
+        ? node.labels[label] !== undefined
+        : node.os === from.os && node.architecture === from.architecture
+    const nodesWithoutImage = [...digestsByNode.keys()].filter(
+      (node) => !nodesWithImage.includes(node) && node.availability === 'active' && isCompatible(node),
+    )
+    if (nodesWithoutImage.length === 0) continue
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(COPY_TIMEOUT_MS)])
+    const { missing } = await copyImage(
+      { image, from: from ?? null, nodes: nodesWithoutImage, label },
+      tools,
+      engine,
+      deadline,
+    )
+    const names = formatList(nodesWithoutImage.map(({ hostname }) => hostname))
+    log(missing.length === 0 ? 'info' : 'warn', 'Nodes were missing an app image', {
+      app,
+      nodes: names,
+      missing: formatList(missing),
+    })
+  }
+}
+
+const images = z.array(z.looseObject({ RepoDigests: z.array(z.string()).nullish() }))
+
+async function listDigests(
+  { id }: SwarmNode,
+  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
+  const request = { method: 'GET', path: '/images/json', about: 'the images' } as const
+  const found = images.parse(
+    await engineRequest(await (await nodeHost(id, deadline)).engine(deadline), request, deadline),
+  )
+  return new Set(found.flatMap(({ RepoDigests: digests }) => digests ?? []))
+}

@@ -1,0 +1,138 @@
+import { expect, test } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { ClusterData } from '../../../shared/model/backup.ts'
+import { getBackupStatuses, type BackupRule } from './backupStatus.ts'
+import type { StoredBackup } from './backupTypes.ts'
+import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
+import { shareOf } from './identity.ts'
+
+const data: ClusterData = {
+  source: { kind: 'volume', volume: 'uploads', node: 'node4' },
+  kind: 'volume',
+  name: 'uploads',
+  services: ['web'],
+  stack: null,
+  node: 'node4',
+  image: null,
+  version: null,
+  sizeBytes: null,
+  excluded: false,
+}
+const prod = { name: 'prod', swarmId: 'swarm1' }
+const other = { name: 'other', swarmId: 'swarm2' }
+const nightly: BackupRule = {
+  name: 'Nightly',
+  sources: [],
+  due: [new Date('2026-12-23T03:00:00Z'), new Date('2026-12-22T03:00:00Z')],
+  failed: null,
+}
+const statusesOf = (backups: readonly StoredBackup[], rules: readonly BackupRule[], overrides: Partial<ClusterData> = {}) =>
+  getBackupStatuses(prod, [other], { data: [{ ...data, ...overrides }], nodes: [] }, backups, rules).map(
+    ({ state, why, cluster }) => [state, why, cluster],
+  )
+
+test('distinguishes missing, outdated and unrestorable backups', () => {
+  const today = backupAt('2026-12-23T03:01:00.000Z')
+  const yesterday = backupAt('2026-12-22T03:01:00.000Z')
+  const older = backupAt('2026-12-20T03:01:00.000Z')
+  const failed = { ...nightly, failed: 'nas is full' }
+  const tested = { at: '2026-12-23T04:00:00.000Z', passed: false, detail: 'no such table' }
+
+  expect(statusesOf([], [])).toEqual([
+    ['none', 'The only copy is on node4. If its disk fails, the data is lost.', null],
+  ])
+  expect(statusesOf([], [nightly])[0]?.[1]).toContain('on its next run')
+  expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'a' })[0]?.[1]).toContain('on its next run')
+  expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'b' })[0]?.[1]).toContain('The only copy')
+  expect(statusesOf([], [], { excluded: true })[0]?.[0]).toBe('excluded')
+  expect(statusesOf([today], [nightly])[0]?.[0]).toBe('backedUp')
+  // Today's run may still be in progress, unless it failed.
+  expect(statusesOf([yesterday], [nightly])[0]?.[0]).toBe('backedUp')
+  expect(statusesOf([yesterday], [failed])).toEqual([['outOfDate', '“Nightly” failed: nas is full', null]])
+  expect(statusesOf([older], [nightly])[0]?.[0]).toBe('outOfDate')
+  expect(statusesOf([older], [{ ...nightly, sources: [{ kind: 'database', service: 'db' }] }])[0]?.[0]).toBe(
+    'backedUp',
+  )
+  expect(statusesOf([today, { ...yesterday, tested }], [])[0]?.[0]).toBe('untrusted')
+})
+
+const NOW = '2026-12-23T03:00:00.000Z'
+const BEFORE = '2026-12-22T03:00:00.000Z'
+const states = (backups: readonly StoredBackup[]) => statusesOf(backups, []).map(([state, , cluster]) => [state, cluster])
+
+test('matches backups by swarm id, and legacy backups by cluster name', () => {
+  expect(states([backupAt(NOW, { cluster: 'before-rename' })])).toEqual([['backedUp', null]])
+  expect(states([backupAt(NOW, LEGACY)])).toEqual([['backedUp', null]])
+  expect(
+    states([
+      backupAt(NOW, { ...LEGACY, node: 'node5' }),
+      backupAt(NOW, { swarmId: 'swarm2' }),
+      backupAt(NOW, { swarmId: 'same-name' }),
+      backupAt(NOW, { ...LEGACY, cluster: 'burnt' }),
+    ]),
+  ).toEqual([
+    ['none', null],
+    ['unused', null],
+    ['unused', 'prod'],
+    ['unused', 'burnt'],
+  ])
+})
+
+test('does not report data as backed up if its newest backup is damaged or much smaller', () => {
+  expect(states([backupAt(NOW, { fileProblem: 'wrongSize' }), backupAt(BEFORE)])).toEqual([['damaged', null]])
+  expect(states([backupAt(NOW), backupAt(BEFORE, { fileProblem: 'missing' })])).toEqual([['backedUp', null]])
+  const shrunk = [backupAt(NOW, { bytes: 1536 }), backupAt(BEFORE)]
+  expect(getBackupStatuses(prod, [], { data: [data], nodes: [] }, shrunk, [])).toMatchObject([
+    { state: 'undersized', copies: [{ undersized: true }, { protected: true }] },
+  ])
+})
+
+test('a share has one series, whichever node read it and however its address is spelled', () => {
+  const nfs = (addr: string, device: string) => ({ type: 'nfs', o: `addr=${addr}`, device })
+  const share = shareOf('local', nfs('nas', ':/srv/data'))
+  const backups = [nfs('NAS', ':/srv//data/'), nfs('', 'nas:/srv/data')].map((options, index) =>
+    backupAt(NOW, {
+      ...LEGACY,
+      node: `node${index}`,
+      volume: { name: 'uploads', driver: 'local', options, labels: {} },
+    }),
+  )
+  const found = getBackupStatuses(prod, [], { data: [{ ...data, share }], nodes: [] }, backups, [])
+  expect(found).toMatchObject([{ state: 'backedUp', dataId: 'share:nas:/srv/data', copies: { length: 2 } }])
+  expect(shareOf('local', { type: 'cifs', device: '//NAS/Team/Docs/' })).toBe('//nas/team/Docs')
+  expect(shareOf('local', { type: 'none', o: 'bind', device: '/srv' })).toBeNull()
+
+  const why = statusesOf([], [], { share })[0]?.[1]
+  expect(why).toContain('nas:/srv/data')
+  expect(why).not.toContain('node4')
+})
+
+const error = new AppError('link.lost', 'node4 is silent.').toData()
+const nodes = [
+  { nodeId: 'n4', hostname: 'node4', state: 'failed', error },
+  { nodeId: 'n5', hostname: 'node5', state: 'read', error: null },
+] as const
+
+test('does not report a volume on an unreachable node as unused', () => {
+  const backups = ['node4', 'node5'].map((node) => backupAt(NOW, { ...LEGACY, node }))
+  const found = getBackupStatuses(prod, [], { data: [], nodes }, backups, [])
+  expect(found.map(({ state }) => state)).toEqual(['unreached', 'unused'])
+})
+
+test.each([
+  ['node4', 'node4', 'unreached'],
+  [null, 'node4', 'unreached'],
+  [null, 'removed', 'unreached'],
+  ['node5', 'node4', 'outOfDate'],
+  [null, 'node5', 'backedUp'],
+])('a database that runs on %s and was backed up on %s is %s', (node, backedUpOn, state) => {
+  const database: ClusterData = {
+    ...data,
+    source: { kind: 'database', service: 'db' },
+    kind: 'postgres',
+    name: 'db',
+    node,
+  }
+  const backup = backupAt(NOW, { kind: 'postgres', dataId: 'database:db', node: backedUpOn })
+  expect(getBackupStatuses(prod, [], { data: [database], nodes }, [backup], [])).toMatchObject([{ state }])
+})

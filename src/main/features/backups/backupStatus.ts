@@ -1,0 +1,238 @@
+// The backup status of each volume and database: whether a backup exists, is recent and is known to restore. Pure.
+import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { StoredBackup } from './backupTypes.ts'
+import type { DataSnapshot } from './findData.ts'
+import { belongsTo, dataIdOf, dataIdOfBackup, isLegacy, originOf, seriesIdOf, type Swarm } from './identity.ts'
+import { isDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
+
+export interface BackupRule {
+  readonly name: string
+  /** An empty list means all data that is not excluded. */
+  readonly sources: readonly DataSource[]
+  /** Limits a rule without sources to this stack. */
+  readonly stack?: string | undefined
+  /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
+  readonly due: readonly Date[]
+  /** The error of the last run, or null if it did not fail. */
+  readonly failed: string | null
+}
+
+type Status = Pick<DataWithBackups, 'state' | 'why'>
+
+/**
+ * The data with its backups, followed by backups of data that is not in use.
+ * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
+ * @param backups the backups of all swarms, newest first
+ */
+export function getBackupStatuses(
+  swarm: Swarm,
+  others: readonly Swarm[],
+  { data, nodes }: Pick<DataSnapshot, 'data' | 'nodes'>,
+  backups: readonly StoredBackup[],
+  rules: readonly BackupRule[],
+): DataWithBackups[] {
+  const own = Map.groupBy(
+    backups.filter((backup) => belongsTo(backup, swarm)),
+    dataIdOfBackup,
+  )
+  const foreign = Map.groupBy(
+    backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
+    seriesIdOf,
+  )
+  // A node with a hung share cannot list its volumes, but it is not lost.
+  const hung = new Set(
+    nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
+  )
+  const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
+  const hostnames = new Set(nodes.map(({ hostname }) => hostname))
+  // The first reading has no nodes yet.
+  const isLost = (node: string): boolean =>
+    (unreachable.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+  const present = data.map((each): DataWithBackups => {
+    const dataId = dataIdOf(each)
+    const series = own.get(dataId) ?? []
+    const covering = rules.filter(({ sources, stack = each.stack }) =>
+      sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
+    )
+    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, covering)
+    return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
+  })
+  for (const { dataId } of present) own.delete(dataId)
+  const absent = [...own.values(), ...foreign.values()].flatMap((series): DataWithBackups[] => {
+    const [newest] = series
+    if (newest === undefined) return []
+    const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
+    const origin = originOf(newest)
+    const isOwn = belongsTo(newest, swarm)
+    const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
+    const status: Status = isUnreachable
+      ? {
+          state: 'unreached',
+          why: hung.has(node)
+            ? `${node} cannot list its volumes, because a share is not responding.`
+            : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
+        }
+      : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
+    return [
+      {
+        ...origin,
+        ...status,
+        dataId: dataIdOfBackup(newest),
+        kind,
+        services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],
+        stack: null,
+        node,
+        image,
+        version: null,
+        sizeBytes: bytes,
+        excluded: false,
+        cluster: isOwn ? null : newest.cluster,
+        ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
+        copies: toSummaries(series),
+      },
+    ]
+  })
+  return [...present, ...absent]
+}
+
+/** A rule's source names the node that read a share, but any node can read it. */
+const matchesSource = (source: DataSource, { source: own, share }: ClusterData): boolean =>
+  source.kind === 'volume'
+    ? own.kind === 'volume' &&
+      source.volume === own.volume &&
+      (typeof share === 'string' || source.node === own.node)
+    : own.kind === 'database' && source.service === own.service
+
+/** A database is listed as long as its service exists, even if the node with its data is gone. */
+function getLostDatabaseStatus(
+  data: ClusterData,
+  series: readonly StoredBackup[],
+  isLost: (node: string) => boolean,
+): Status | null {
+  const [newest] = series
+  if (data.kind === 'volume' || newest === undefined) return null
+  const node = data.node ?? newest.node
+  if (isLost(node))
+    return {
+      state: 'unreached',
+      why: `${node} cannot be reached. If it is lost, restore this database on another node.`,
+    }
+  if (!isLost(newest.node)) return null
+  return {
+    state: 'outOfDate',
+    why: `It now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If it started empty, restore it.`,
+  }
+}
+
+const groupByDestination = (backups: readonly StoredBackup[]): StoredBackup[][] => [
+  ...Map.groupBy(backups, ({ destination }) => destination).values(),
+]
+
+export interface BackupProblem {
+  readonly state: 'damaged' | 'untrusted' | 'undersized'
+  readonly why: string
+}
+
+/** What is wrong with the backups of one volume or database, worst first. Each problem is also an alert. */
+export function findBackupProblems(backups: readonly StoredBackup[]): BackupProblem[] {
+  const problems: BackupProblem[] = []
+  const [newest] = backups
+  if (newest?.fileProblem !== undefined) {
+    const problem = newest.fileProblem === 'missing' ? 'is missing' : 'has the wrong size'
+    problems.push({
+      state: 'damaged',
+      why: `The file of the newest backup in ${newest.destination} ${problem}. Back up again.`,
+    })
+  }
+  const tested = backups.find((backup) => backup.tested !== undefined)?.tested
+  if (tested?.passed === false)
+    problems.push({
+      state: 'untrusted',
+      why: `The last test or restore failed. ${tested.detail} Test a newer backup.`,
+    })
+  const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
+  if (drop !== undefined) {
+    const { full, small } = drop
+    const size = small.empty === true ? 'was empty' : `had only ${formatPreciseBytes(small.bytes)}`
+    const why =
+      full === null
+        ? 'The newest backup is empty. If that is expected, accept the size.'
+        : `A backup ${size} after one of ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
+    problems.push({ state: 'undersized', why })
+  }
+  return problems
+}
+
+function stateOf(
+  { excluded, node, share }: ClusterData,
+  backups: readonly StoredBackup[],
+  rules: readonly BackupRule[],
+): Status {
+  const [newest] = backups
+  if (newest === undefined) {
+    if (excluded) return { state: 'excluded', why: null }
+    const failed = rules.find((rule) => rule.failed !== null)
+    if (failed !== undefined) return { state: 'none', why: `“${failed.name}” failed: ${failed.failed}` }
+    const [rule] = rules
+    if (rule !== undefined) return { state: 'none', why: `“${rule.name}” will back it up on its next run.` }
+    if (typeof share === 'string')
+      return {
+        state: 'none',
+        why: `The only copy is on the share ${share}. If its server fails, the data is lost.`,
+      }
+    return {
+      state: 'none',
+      why:
+        node === null
+          ? 'This data has no backup.'
+          : `The only copy is on ${node}. If its disk fails, the data is lost.`,
+    }
+  }
+  const [problem] = findBackupProblems(backups)
+  if (problem !== undefined) return problem
+  if (excluded) return { state: 'backedUp', why: null }
+  const at = Date.parse(newest.createdAt)
+  const overdueRule = rules.find(({ due: [latest, before], failed }) => {
+    // The latest run may still be in progress.
+    const needed = failed === null ? before : latest
+    return needed !== undefined && at < needed.getTime()
+  })
+  if (overdueRule === undefined) return { state: 'backedUp', why: null }
+  return {
+    state: 'outOfDate',
+    why:
+      overdueRule.failed === null
+        ? `“${overdueRule.name}” has not backed it up on schedule.`
+        : `“${overdueRule.name}” failed: ${overdueRule.failed}`,
+  }
+}
+
+function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
+  const guarded = new Set(groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]))
+  const drops = groupByDestination(backups).flatMap(findSizeDrops)
+  return backups.map((backup) => {
+    const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
+    const { tested, earlierTest, empty, fileProblem } = backup
+    const undersized = drops.some(
+      ({ full, small }) => createdAt >= small.createdAt && (full === null || isDrop(full, backup)),
+    )
+    return {
+      createdAt,
+      node,
+      bytes,
+      storedBytes,
+      encrypted,
+      destination,
+      path,
+      origin: isLegacy(backup) ? 'legacy' : backup.ruleId === undefined ? 'manual' : 'rule',
+      ...(tested === undefined ? {} : { tested }),
+      ...(earlierTest === undefined ? {} : { earlierTest }),
+      ...(empty === undefined ? {} : { empty }),
+      ...(fileProblem === undefined ? {} : { fileProblem }),
+      ...(undersized ? { undersized } : {}),
+      ...(guarded.has(backup) ? { protected: true } : {}),
+    }
+  })
+}

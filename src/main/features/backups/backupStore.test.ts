@@ -1,0 +1,440 @@
+// Backups in a local folder: file layout, cleanup after interruptions, and retention.
+import { randomBytes } from 'node:crypto'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { Encrypter } from 'age-encryption'
+import { pack } from 'tar-stream'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
+import { Secrets } from '../../core/store/secrets.ts'
+import type { BackupStore, ScopedBackups, StoredBackup, NewBackup } from './backupTypes.ts'
+import { createDestinationStore } from './destinationStore.ts'
+import { visibleDestination } from './destinationPrivacy.ts'
+import { Destinations } from './destinations.ts'
+import { createBackupStore } from './backupStore.ts'
+import { createScopedBackups } from './scopedBackups.ts'
+
+const { signal } = new AbortController()
+const volume: NewBackup = {
+  kind: 'volume',
+  cluster: 'prod/eu',
+  name: 'shop_uploads',
+  service: 'shop_web',
+  node: 'node4',
+  image: null,
+  volume: { name: 'shop_uploads', driver: 'local', options: {}, labels: {} },
+}
+
+const unexpected = (): never => {
+  throw new Error('the test did not expect this')
+}
+
+let folder: string
+let now: Date
+let store: BackupStore
+let openStore: () => BackupStore
+let backups: ScopedBackups
+let destinations: Destinations
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'copies-'))
+  now = new Date('2026-12-23T03:00:00.000Z')
+  const database = openMemoryDatabase()
+  const destinationStore = createDestinationStore(database)
+  const safe = { persistent: false, reason: null, seal: unexpected, open: unexpected }
+  const secrets = new Secrets(database, safe, () => {})
+  destinations = new Destinations({ destinationStore, secrets, openHost: unexpected, homeDir: folder, fetch: unexpected })
+  openStore = () => createBackupStore({ destinationStore, destinations, log: () => {}, now: () => now })
+  store = openStore()
+  backups = backupsFor('swarm1')
+  await destinations.save({ name: 'nas', place: { kind: 'folder', path: folder } }, true, signal)
+})
+afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+const backupsFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume.cluster): ScopedBackups =>
+  createScopedBackups(
+    { store, swarm: () => ({ swarmId, name }), log: () => {}, now: () => now },
+    { via: 'rest', user: 'test', ...caller },
+  )
+const dataFile = ({ path, file }: StoredBackup): string => join(folder, path, '..', file)
+
+async function* toStream(...chunks: readonly (Uint8Array | string)[]): AsyncIterable<Uint8Array> {
+  for (const part of chunks) yield Buffer.from(part)
+}
+const files = (): string[] =>
+  readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && entry.name !== '.swarmdeck')
+    .map(({ name }) => name)
+    .sort()
+const makeOld = (file: string): void => utimesSync(file, new Date('2020-01-01'), new Date('2020-01-01'))
+const nextDay = (): void => {
+  now = new Date(now.getTime() + 24 * 60 * 60_000)
+}
+
+test('stores a backup as zstd and reads it back unchanged', async () => {
+  const data = randomBytes(5_000_000)
+  const backup = await backups.add('nas', volume, toStream(data.subarray(0, 10), data.subarray(10)), signal)
+
+  expect(backup.path).toMatch(/^prod_eu\/shop_uploads\/2026-12-23T030000Z-\w+\.json$/)
+  const file = join(folder, 'prod_eu/shop_uploads', backup.file)
+  expect(zstdDecompressSync(readFileSync(file)).equals(data)).toBe(true)
+  expect((await buffer(backups.read(backup, signal))).equals(data)).toBe(true)
+  expect(await backups.list('nas', signal)).toEqual([backup])
+  const tested = { at: now.toISOString(), passed: true, detail: '3 files' }
+  await backups.recordLoad(backup, { holds: '3 files' })
+  expect(await backups.find(backup, signal)).toEqual({ ...backup, tested })
+  expect(await backups.list('nas', signal)).toEqual([{ ...backup, tested }])
+})
+
+test('encrypts if the destination has a passphrase, and decrypts only with that passphrase', async () => {
+  const place = { kind: 'folder', path: folder } as const
+  await destinations.save({ name: 'safe', place, passphrase: 'correct horse' }, true, signal)
+  await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
+  const backup = await backups.add('safe', volume, toStream('secret data'), signal)
+  expect(backup.file).toMatch(/^2026-12-23T030000Z-\w+\.tar\.zst\.age$/)
+  const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', backup.file))
+  expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
+  expect((await buffer(backups.read(backup, signal))).toString()).toBe('secret data')
+
+  // The file's header sets the cost of scrypt, so the remaining attempts use a cheap one.
+  const cheap = new Encrypter()
+  cheap.setScryptWorkFactor(1)
+  cheap.setPassphrase('correct horse')
+  writeFileSync(dataFile(backup), await cheap.encrypt('secret data'))
+  const error: unknown = await buffer(backups.read({ ...backup, destination: 'other' }, signal)).catch(
+    (thrown: unknown) => thrown,
+  )
+  expect(error).toMatchObject({ code: 'backup.destinationRefused' })
+  await backups.recordLoad(backup, { error })
+  expect((await backups.find(backup, signal)).tested).toBeUndefined()
+
+  await expect(
+    destinations.save({ name: 'again', place, passphrase: 'wrong horse' }, true, signal),
+  ).rejects.toMatchObject({
+    code: 'input.invalid',
+    field: 'passphrase',
+  })
+  await destinations.save({ name: 'again', place, passphrase: 'correct horse' }, true, signal)
+}, 300_000)
+
+test('leaves no files if the source fails, the backup is canceled or the folder is missing', async () => {
+  async function* broken(): AsyncIterable<Uint8Array> {
+    yield randomBytes(1_000_000)
+    throw new Error('the link broke')
+  }
+  await expect(backups.add('nas', volume, broken(), signal)).rejects.toThrow('the link broke')
+
+  const stopping = new AbortController()
+  async function* endless(): AsyncIterable<Uint8Array> {
+    for (let count = 0; ; count += 1) {
+      if (count === 3) stopping.abort(new Error('stopped by the user'))
+      yield randomBytes(1_000_000)
+    }
+  }
+  await expect(backups.add('nas', volume, endless(), stopping.signal)).rejects.toThrow('stopped by the user')
+  expect(files()).toEqual([])
+
+  rmSync(folder, { recursive: true })
+  await expect(backups.add('nas', volume, toStream('a'), signal)).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+  })
+})
+
+test('reports a damaged backup', async () => {
+  const backup = await backups.add('nas', volume, toStream(randomBytes(500_000)), signal)
+  const file = join(folder, 'prod_eu/shop_uploads', backup.file)
+  const intact = readFileSync(file)
+  truncateSync(file, 300_000)
+  await expect(buffer(backups.read(backup, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
+  intact[250_000] = (intact[250_000] ?? 0) ^ 1
+  writeFileSync(file, intact)
+  await expect(buffer(backups.read(backup, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
+  await expect(
+    buffer(backups.read({ ...backup, path: '../x/2026-12-23T030000Z.json' }, signal)),
+  ).rejects.toMatchObject({ code: 'backup.notFound' })
+})
+
+test('stores a stream that is already compressed as it is', async () => {
+  const zstd = zstdCompressSync('from the node')
+  const backup = await backups.add('nas', volume, { zstd: toStream(zstd), bytes: () => 13 }, signal)
+  expect(readFileSync(dataFile(backup))).toEqual(zstd)
+  expect((await buffer(backups.read(backup, signal))).toString()).toBe('from the node')
+})
+
+test('flags a missing or truncated file until it is repaired', async () => {
+  const backup = await backups.add('nas', volume, toStream(randomBytes(5000)), signal)
+  const intact = readFileSync(dataFile(backup))
+  const problems = async () =>
+    [...(await backups.list('nas', signal)), ...store.listCached()].map(({ fileProblem }) => fileProblem)
+  truncateSync(dataFile(backup), 2500)
+  expect(await problems()).toEqual(['wrongSize', 'wrongSize'])
+  rmSync(dataFile(backup))
+  expect(await problems()).toEqual(['missing', 'missing'])
+  writeFileSync(dataFile(backup), intact)
+  expect(await problems()).toEqual([undefined, undefined])
+})
+
+test('fails if the destination stores less than it accepted', async () => {
+  const open = destinations.open.bind(destinations)
+  destinations.open = async (...request) => {
+    const place = await open(...request)
+    return {
+      ...place,
+      write: async (path, ...rest) => {
+        await place.write(path, ...rest)
+        if (path.endsWith('.zst')) truncateSync(join(folder, path), 5)
+      },
+    }
+  }
+  await expect(backups.add('nas', volume, toStream('data'), signal)).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+  })
+  expect([files(), store.listCached()]).toEqual([[], []])
+})
+
+test('records a failed restore without its message, and redacts what earlier versions recorded', async () => {
+  const backup = await backups.add('nas', volume, toStream('data'), signal)
+  const manifest = join(folder, backup.path)
+  await backups.recordLoad(backup, { error: new AppError('link.lost', 'The link broke.') })
+  expect(store.listCached()[0]?.tested).toBeUndefined()
+  await backups.recordLoad(backup, { error: new AppError('host.commandFailed', 'INSERT Jane Doe') })
+  expect(store.listCached()[0]?.tested?.passed).toBe(false)
+  expect(readFileSync(manifest, 'utf8')).not.toContain('Jane')
+
+  const listWith = async (detail: string) => {
+    writeFileSync(
+      manifest,
+      JSON.stringify({ ...backup, tested: { at: backup.createdAt, passed: false, detail } }),
+    )
+    return (await backups.list('nas', signal))[0]?.tested
+  }
+  expect(await listWith('INSERT Jane Doe')).toMatchObject({
+    passed: false,
+    detail: expect.not.stringContaining('Jane'),
+  })
+  expect(await listWith('The passphrase of nas does not open this backup.')).toBeUndefined()
+})
+
+test('recognizes a backup without files, tables or keys', async () => {
+  const tar = (...names: string[]): Promise<Buffer> => {
+    const archive = pack()
+    for (const name of names) archive.entry({ name, type: name.endsWith('/') ? 'directory' : 'file' }, '')
+    archive.finalize()
+    return buffer(archive)
+  }
+  const samples = [
+    ['volume', await tar('volume/', 'volume/ü/'), await tar('volume/', 'volume/a')],
+    ['postgres', 'CREATE ROLE app;\n', 'CREATE ROLE app;\nCREATE TABLE public.a (\n'],
+    [
+      'redis',
+      Buffer.from('REDIS0010\xFF', 'latin1'),
+      Buffer.from('REDIS0010\xFE\0\xFB\x01\0\0\x01a\x01b\xFF', 'latin1'),
+    ],
+  ] as const
+  for (const [kind, ...contents] of samples) {
+    const found = []
+    for (const content of contents)
+      found.push((await backups.add('nas', { ...volume, kind }, toStream(content), signal)).empty)
+    expect([kind, ...found]).toEqual([kind, true, undefined])
+  }
+})
+
+test('a test that finds nothing marks the backup as empty', async () => {
+  const backup = await backups.add('nas', { ...volume, kind: 'mysql' }, toStream('system tables'), signal)
+  await backups.recordLoad(backup, { holds: '1 database, 10 tables' })
+  expect(store.listCached()[0]?.empty).toBeUndefined()
+  await backups.recordLoad(backup, { holds: '0 databases, 0 tables' })
+  expect(store.listCached()[0]?.empty).toBe(true)
+})
+
+test('two swarms with the same name write concurrently and cannot prune or access the backups of the other', async () => {
+  const access = {
+    id: 't',
+    role: 'operator',
+    clusters: new Set(['c']),
+    stacks: null,
+    find: () => ({}),
+  } as const
+  const second = backupsFor('swarm2', { access })
+  const [first] = await Promise.all(
+    [backups, second].map((each) => each.add('nas', volume, toStream('a'), signal)),
+  )
+  nextDay()
+  const added = await second.add('nas', volume, toStream('b'), signal)
+  expect(await second.prune(added, { copies: 1, days: 0 }, signal)).toMatchObject([{ swarmId: 'swarm2' }])
+  expect(await backups.list('nas', signal)).toEqual([added, first])
+  expect(await second.list('nas', signal)).toEqual([added])
+  const foreign = { destination: 'nas', path: first?.path ?? '' }
+  for (const attempt of [() => buffer(second.read(foreign, signal)), () => second.remove([foreign], signal)])
+    await expect(attempt()).rejects.toMatchObject({ code: 'access.denied' })
+})
+
+test('prunes the previewed backups, including those from before a rename, and manual backups only on request', async () => {
+  const rule = backupsFor('swarm1', { ruleId: 'nightly' })
+  const ruleBackup = await rule.add('nas', volume, toStream('rule'), signal)
+  const otherNode = await backups.add('nas', { ...volume, node: 'node5' }, toStream('other'), signal)
+  nextDay()
+  const manual = await backups.add('nas', volume, toStream('manual'), signal)
+  nextDay()
+  const renamed = backupsFor('swarm1', {}, 'production')
+  const keep = { copies: 1, days: 0 }
+  const preview = (retention?: typeof keep) => renamed.wouldDelete('nas', [manual.dataId ?? ''], retention, signal)
+  expect([await preview(), await preview(keep)]).toEqual([[], [manual]])
+  const added = await renamed.add('nas', { ...volume, cluster: 'production' }, toStream('new'), signal)
+  expect(await renamed.prune(added, undefined, signal)).toEqual([])
+  expect(await renamed.prune(added, keep, signal)).toEqual([manual])
+  expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ruleBackup, otherNode]))
+})
+
+test('removes the leftovers of an interrupted backup, and no other file', async () => {
+  await backups.add('nas', volume, toStream('1'), signal)
+  const leftover = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
+  writeFileSync(leftover, 'half')
+  writeFileSync(join(folder, 'prod_eu/shop_uploads/notes.txt'), 'mine')
+  for (const name of files()) makeOld(join(folder, 'prod_eu/shop_uploads', name))
+  await backups.add('nas', volume, toStream('2'), signal)
+  expect(files()).toHaveLength(5)
+
+  await backups.remove(await backups.list('nas', signal), signal)
+  expect(files()).toEqual(['notes.txt'])
+  expect(await backups.list('nas', signal)).toEqual([])
+})
+
+test('does not mistake backups for leftovers if the name of their folder contains .part', async () => {
+  const partners = { ...volume, name: 'shop.partners' }
+  const first = await backups.add('nas', partners, toStream('1'), signal)
+  makeOld(dataFile(first))
+  await backups.add('nas', partners, toStream('2'), signal)
+  nextDay()
+  await backups.add('nas', partners, toStream('3'), signal)
+  expect((await buffer(backups.read(first, signal))).toString()).toBe('1')
+  expect(files()).toHaveLength(6)
+})
+
+test('counts each backup once if a rename changed only the case and the file system ignores case', async () => {
+  const before = await backups.add('nas', { ...volume, cluster: 'prod' }, toStream('1'), signal)
+  // On a case-sensitive file system, a link has the same effect.
+  if (!existsSync(join(folder, 'Prod'))) symlinkSync('prod', join(folder, 'Prod'))
+  nextDay()
+  const added = await backups.add('nas', { ...volume, cluster: 'Prod' }, toStream('2'), signal)
+  await backups.prune(added, { copies: 2, days: 0 }, signal)
+  expect([before, added].map((backup) => existsSync(dataFile(backup)))).toEqual([true, true])
+  await backups.prune(added, { copies: 1, days: 0 }, signal)
+  expect([before, added].map((backup) => existsSync(dataFile(backup)))).toEqual([false, true])
+})
+
+test('lists a manifest that an editor saved with a byte order mark', async () => {
+  const backup = await backups.add('nas', volume, toStream('data'), signal)
+  const manifest = join(folder, backup.path)
+  writeFileSync(manifest, `\uFEFF${readFileSync(manifest, 'utf8')}`)
+  expect(await backups.list('nas', signal)).toEqual([backup])
+})
+
+test('reports an unreadable manifest until it is repaired, keeps its data, and continues to back up', async () => {
+  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const manifest = join(folder, backup.path)
+  const intact = readFileSync(manifest)
+  truncateSync(manifest, 20)
+  makeOld(dataFile(backup))
+  await backups.list('nas', signal)
+  await backups.add('nas', volume, toStream('2'), signal)
+  const saved = destinations.find('nas')
+  expect(saved.problem).toMatchObject({ code: 'backup.damaged', hint: expect.stringContaining(backup.path) })
+  const access = { id: 't', role: 'admin', clusters: new Set(['c']), stacks: null, find: () => ({}) } as const
+  const visible = visibleDestination(
+    { ...saved, copies: 1, storedBytes: 1 },
+    { via: 'rest', user: 't', access },
+  )
+  expect(JSON.stringify(visible)).not.toContain(backup.name)
+
+  writeFileSync(manifest, intact)
+  await backups.list('nas', signal)
+  expect(destinations.find('nas').problem).toBeNull()
+  expect((await buffer(backups.read(backup, signal))).toString()).toBe('1')
+})
+
+test('does not report a JSON file that has no matching data file', async () => {
+  await backups.add('nas', volume, toStream('1'), signal)
+  for (const name of ['notes.json', '2026-01-01T030000Z.json'])
+    writeFileSync(join(folder, 'prod_eu/shop_uploads', name), '{}')
+  expect(await backups.list('nas', signal)).toHaveLength(1)
+  expect(destinations.find('nas').problem).toBeNull()
+})
+
+test.each([
+  ['a volume and a database with the same name', () => store, 'postgres'],
+  ['two processes', () => openStore(), 'volume'],
+] as const)('keeps both backups that %s start in the same second', async (_, otherStore, kind) => {
+  const backup = { ...volume, swarmId: 'swarm1', dataId: 'first' }
+  await Promise.all([
+    store.add('nas', backup, toStream('first'), signal),
+    otherStore().add('nas', { ...backup, kind, dataId: 'second' }, toStream('second'), signal),
+  ])
+  const stored = await store.list('nas', signal)
+  const contents = await Promise.all(
+    stored.map(async (each) => String(await buffer(store.read(each, signal)))),
+  )
+  expect(contents.sort()).toEqual(['first', 'second'])
+})
+
+test('does not mistake a backup for a leftover if its manifest arrives during another backup', async () => {
+  const other = await backups.add('nas', volume, toStream('1'), signal)
+  makeOld(dataFile(other))
+  const manifest = join(folder, other.path)
+  renameSync(manifest, `${manifest}.part`)
+  async function* slow(): AsyncIterable<Uint8Array> {
+    renameSync(`${manifest}.part`, manifest)
+    yield Buffer.from('2')
+  }
+  nextDay()
+  await backups.add('nas', volume, slow(), signal)
+  expect(existsSync(dataFile(other))).toBe(true)
+})
+
+test('keeps the upload of another process if the clock is ahead of the destination', async () => {
+  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const upload = join(folder, backup.path, '../2026-12-23T040000Z-other.tar.zst.part')
+  writeFileSync(upload, 'half')
+  now = new Date('2099-01-01')
+  await backups.add('nas', volume, toStream('2'), signal)
+  expect(existsSync(upload)).toBe(true)
+})
+
+test('keeps data that was moved to a subfolder, or whose manifest was renamed', async () => {
+  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const own = join(folder, backup.path, '..')
+  renameSync(join(folder, backup.path), join(own, '2026-12-23T030000Z-good.json'))
+  mkdirSync(join(own, 'keep'))
+  const moved = join(own, 'keep/2020-01-01T030000Z.tar.zst')
+  writeFileSync(moved, 'data')
+  for (const file of [moved, dataFile(backup)]) makeOld(file)
+  await backups.add('nas', volume, toStream('2'), signal)
+  expect([moved, dataFile(backup)].map((file) => existsSync(file))).toEqual([true, true])
+})
+
+test('keeps the history after a clock that was ahead is corrected', async () => {
+  const keep = { copies: 2, days: 0 }
+  const deleted: StoredBackup[] = []
+  for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {
+    now = new Date(day)
+    deleted.push(...(await backups.prune(await backups.add('nas', volume, toStream(day), signal), keep, signal)))
+    if (day === '2026-12-24') expect(deleted).toEqual([])
+  }
+  expect(deleted).toMatchObject([{ createdAt: '2026-12-23T00:00:00.000Z' }])
+})

@@ -1,0 +1,355 @@
+// Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-RANDOM.tar.zst.
+// Each file has a manifest (`….json`) next to it, which is written last. Data without a manifest is not a backup.
+import { createHash, randomBytes } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { BackupManifest, DataKind } from '../../../shared/model/backup.ts'
+import { isAvailable } from '../../../shared/model/backupOverview.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { Log } from '../../core/deps.ts'
+import { collectingBuffers } from '../../core/platform/garbageCollector.ts'
+import type { BackupStore, StoredBackup } from './backupTypes.ts'
+import type { DestinationStore, CachedBackup } from './destinationStore.ts'
+import { openMaskedStorage } from './destinationPrivacy.ts'
+import type { Destinations } from './destinations.ts'
+import { EmptinessCheck } from './emptinessCheck.ts'
+import { cryptStream } from './encryption.ts'
+import { belongsTo, dataIdOfBackup } from './identity.ts'
+import {
+  dataPath,
+  folderOf,
+  isDataPath,
+  isManifestPath,
+  isWrongPassphrase,
+  readManifest,
+  writeManifest,
+} from './manifests.ts'
+import { compressStream, decompressStream, StreamMonitor } from './compression.ts'
+import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage/storage.ts'
+import { getInheritedFields } from './retention.ts'
+
+interface Deps {
+  readonly destinationStore: DestinationStore
+  readonly destinations: Pick<Destinations, 'find' | 'open' | 'passphrase' | 'recordProblem'>
+  readonly log: Log
+  readonly now?: () => Date
+}
+
+interface Scan {
+  readonly files: readonly StoredFile[]
+  readonly backups: StoredBackup[]
+  /** The paths of manifests that cannot be parsed. A JSON file without a data file next to it is not counted. */
+  readonly unreadable: readonly string[]
+}
+
+const FILE_EXTENSIONS: Readonly<Record<DataKind, string>> = {
+  volume: 'tar',
+  postgres: 'sql',
+  mysql: 'sql',
+  mongodb: 'archive',
+  redis: 'rdb',
+}
+/** A data file of this age without a manifest is left over from an interrupted backup. */
+const LEFTOVER_AGE_MS = 24 * 60 * 60_000
+const PARALLEL_READS = 8
+/** Another process may use the same database, and its writes raise no change event here. */
+const CACHE_TTL_MS = 30_000
+
+export function createBackupStore({ destinationStore: store, destinations, log, now = () => new Date() }: Deps): BackupStore {
+  /** The paths of data files that are being written. */
+  const writesInProgress = new Set<string>()
+  let cache: { checkedAt: number; readonly version: number; readonly backups: readonly StoredBackup[] } | null =
+    null
+  store.onChange(() => {
+    cache = null
+  })
+
+  const open = (name: string, signal: AbortSignal): Promise<BackupStorage> =>
+    openMaskedStorage(
+      destinations.find(name),
+      () => destinations.open(name, signal),
+      (error) => {
+        if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.)/.test(error.code)) return
+        // The next successful listing clears the problem, even if writes still fail.
+        if (destinations.find(name).problem?.message !== error.message)
+          log('warn', 'A backup destination is unavailable', { destination: name, error: error.message })
+        destinations.recordProblem(name, error)
+      },
+    )
+
+  const passphraseOf = (destination: string): string => {
+    const passphrase = destinations.passphrase(destination)
+    if (passphrase !== null) return passphrase
+    throw new AppError('backup.destinationRefused', `No passphrase is stored for ${destination}.`, {
+      hint: 'Open the destination and enter its passphrase again.',
+    })
+  }
+
+  /** Fills in the swarm of legacy backups, if it is known. */
+  const toStoredBackup = (destination: string): ((cached: Omit<CachedBackup, 'version'>) => StoredBackup) => {
+    const { legacyOwners = [] } = destinations.find(destination)
+    return ({ path, manifest, fileProblem }) => {
+      const swarmId =
+        manifest.swarmId ?? legacyOwners.find(({ cluster }) => cluster === manifest.cluster)?.swarmId
+      return {
+        ...manifest,
+        destination,
+        path,
+        ...(swarmId === undefined ? {} : { swarmId }),
+        ...(fileProblem === undefined ? {} : { fileProblem }),
+      }
+    }
+  }
+
+  const listCached = (): readonly StoredBackup[] => {
+    if (cache !== null && Date.now() - cache.checkedAt > CACHE_TTL_MS) {
+      cache.checkedAt = Date.now()
+      if (cache.version !== store.externalVersion()) cache = null
+    }
+    if (cache === null) {
+      const version = store.externalVersion()
+      const backups = store.list().flatMap(({ name }) => store.listBackups(name).map(toStoredBackup(name)))
+      cache = { checkedAt: Date.now(), version, backups: backups.sort(newestFirst) }
+    }
+    return cache.backups
+  }
+
+  /** Lists a folder, reads new manifests, compares each with its data file, and updates the database. */
+  const scan = async (name: string, storage: BackupStorage, folder: string, signal: AbortSignal): Promise<Scan> => {
+    // Read before the listing, so that a backup that is added meanwhile does not look deleted.
+    const before = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
+    const files = await storage.list(folder, signal)
+    const sizes = new Map(files.map(({ path, bytes }) => [path, bytes]))
+    const damaged = new Set<string>()
+    const inspect = async (file: StoredFile): Promise<CachedBackup[]> => {
+      const { path } = file
+      const version = `${file.bytes} ${file.changedAt.toISOString()}`
+      const cached = before.get(path)
+      try {
+        const manifest =
+          cached?.version === version ? cached.manifest : await readManifest(storage, path, signal)
+        const bytes = sizes.get(dataPath(path, manifest))
+        const fileProblem =
+          bytes === manifest.storedBytes ? undefined : bytes === undefined ? 'missing' : 'wrongSize'
+        return [{ path, version, manifest, fileProblem }]
+      } catch (error) {
+        if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
+          throw error
+        log('warn', 'A backup manifest cannot be read', { path, error: error.message })
+        if (error.code === 'backup.damaged') damaged.add(path)
+        return []
+      }
+    }
+    const manifests = files.filter(({ path }) => isManifestPath(path))
+    const found: CachedBackup[] = []
+    for (let offset = 0; offset < manifests.length; offset += PARALLEL_READS)
+      found.push(...(await Promise.all(manifests.slice(offset, offset + PARALLEL_READS).map(inspect))).flat())
+    const paths = new Set(found.map(({ path }) => path))
+    const gone = [...before.keys()].filter((path) => !paths.has(path))
+    const changed = found.filter(({ path, version, fileProblem }) => {
+      const cached = before.get(path)
+      return cached?.version !== version || cached.fileProblem !== fileProblem
+    })
+    if (gone.length > 0) store.removeBackups(name, gone)
+    if (changed.length > 0) store.saveBackups(name, changed)
+    const unreadable = files.flatMap(({ path }) =>
+      damaged.has(manifestPathOf(path)) && isDataPath(path) ? manifestPathOf(path) : [],
+    )
+    return { files, backups: found.map(toStoredBackup(name)).sort(newestFirst), unreadable }
+  }
+
+  /** Measures age against the manifest that was just written, because the destination's clock may differ from ours. */
+  const removeLeftovers = async (
+    storage: BackupStorage,
+    newManifest: string,
+    { files, backups }: Scan,
+    signal: AbortSignal,
+  ): Promise<void> => {
+    const folder = folderOf(newManifest)
+    const times = new Map(files.map(({ path, changedAt }) => [path, changedAt.getTime()]))
+    const cutoff = (times.get(newManifest) ?? 0) - LEFTOVER_AGE_MS
+    const referenced = new Set(backups.map((backup) => dataPath(backup.path, backup)))
+    const leftovers = files.flatMap(({ path, changedAt }) => {
+      const completePath = finalPath(path)
+      // A manifest protects its data even if it cannot be read.
+      const isNeeded = times.has(manifestPathOf(completePath)) || referenced.has(completePath) || writesInProgress.has(completePath)
+      const isOrphan = folderOf(path) === folder && isDataPath(completePath) && !isNeeded
+      return isOrphan && changedAt.getTime() < cutoff ? path : []
+    })
+    if (leftovers.length > 0) await storage.remove(leftovers, signal)
+    await storage.cleanUp?.(folder, signal)
+  }
+
+  return {
+    listCached,
+    add: async (destination, backup, data, signal) => {
+      const { encrypted } = destinations.find(destination)
+      const storage = await open(destination, signal)
+      const folder = `${toSafeName(backup.cluster)}/${toSafeName(backup.name)}`
+      const createdAt = now()
+      await scan(destination, storage, folder, signal)
+      const swarm = { swarmId: backup.swarmId, name: backup.cluster }
+      const earlier = listCached().filter(
+        (each) =>
+          each.destination === destination && belongsTo(each, swarm) && dataIdOfBackup(each) === backup.dataId,
+      )
+      const extension = `.${FILE_EXTENSIONS[backup.kind]}.zst${encrypted ? '.age' : ''}`
+      // Other swarms, other processes and other data of the same name may write to this folder in the same second.
+      const stem = `${folder}/${createdAt.toISOString().slice(0, 19).replaceAll(':', '')}Z-${randomBytes(4).toString('hex')}`
+      const path = stem + extension
+      const manifestPath = `${stem}.json`
+      writesInProgress.add(path)
+      try {
+        const plain = new StreamMonitor()
+        const hash = createHash('sha256')
+        const stored = new StreamMonitor(hash)
+        const emptiness = new EmptinessCheck(backup.kind)
+        const packed = emptiness.tap('zstd' in data ? data.zstd : compressStream(plain.tap(data), signal))
+        const written = encrypted
+          ? cryptStream('encrypt', packed, passphraseOf(destination), toError, signal)
+          : packed
+        await storage.write(path, collectingBuffers(stored.tap(written)), signal, earlier[0]?.storedBytes)
+        const bytes = 'zstd' in data ? data.bytes() : plain.bytes
+        const manifest: BackupManifest = {
+          format: 1,
+          ...backup,
+          createdAt: createdAt.toISOString(),
+          bytes,
+          file: path.slice(folder.length + 1),
+          storedBytes: stored.bytes,
+          sha256: hash.digest('hex'),
+          encrypted,
+          ...(emptiness.isEmpty(bytes) ? { empty: true } : {}),
+          ...getInheritedFields(earlier),
+        }
+        let added: StoredBackup | undefined
+        let after: Scan
+        try {
+          await writeManifest(storage, manifestPath, manifest, signal)
+          after = await scan(destination, storage, folder, signal)
+          added = after.backups.find((each) => each.path === manifestPath)
+          if (added === undefined || added.fileProblem !== undefined)
+            throw new AppError(
+              'backup.destinationRefused',
+              `${destination} accepted the backup of ${backup.name}, but did not store all of it.`,
+              {
+                hint: 'Check the free space and the health of the destination, then back up again.',
+              },
+            )
+        } catch (error) {
+          await storage.remove([manifestPath, path], AbortSignal.timeout(10_000)).catch(() => {})
+          store.removeBackups(destination, [manifestPath])
+          throw error
+        }
+        if (!isAvailable(destinations.find(destination).problem)) destinations.recordProblem(destination, null)
+        await removeLeftovers(storage, manifestPath, after, signal).catch((error: unknown) =>
+          log('warn', 'Files of interrupted backups could not be removed', {
+            destination,
+            error: String(error),
+          }),
+        )
+        return added
+      } finally {
+        writesInProgress.delete(path)
+      }
+    },
+    read: async function* ({ destination, path }, signal) {
+      const storage = await open(destination, signal)
+      const manifest = await readManifest(storage, path, signal)
+      const hash = createHash('sha256')
+      const plain = new StreamMonitor()
+      const damaged = (cause?: unknown): AppError =>
+        new AppError(
+          'backup.damaged',
+          `${dataPath(path, manifest)} is damaged: its contents have changed since it was written.`,
+          { cause },
+        )
+      const toDecryptError = (cause: unknown): AppError =>
+        isWrongPassphrase(cause)
+          ? new AppError(
+              'backup.destinationRefused',
+              `The passphrase of ${destination} does not decrypt this backup.`,
+              {
+                hint: 'Add the same location as another destination, with the passphrase that was used for this backup.',
+              },
+            )
+          : damaged(cause)
+      try {
+        const written = new StreamMonitor(hash).tap(storage.read(dataPath(path, manifest), signal))
+        const packed = manifest.encrypted
+          ? cryptStream('decrypt', written, passphraseOf(destination), toDecryptError, signal)
+          : written
+        yield* plain.tap(decompressStream(packed, signal))
+      } catch (error) {
+        throw isZstdError(error) ? damaged(error) : error
+      }
+      if (plain.bytes !== manifest.bytes || hash.digest('hex') !== manifest.sha256) throw damaged()
+    },
+    find: async ({ destination, path }, signal) =>
+      toStoredBackup(destination)({
+        path,
+        manifest: await readManifest(await open(destination, signal), path, signal),
+      }),
+    list: async (destination, signal) => {
+      const { backups, unreadable } = await scan(destination, await open(destination, signal), '', signal)
+      destinations.recordProblem(destination, unreadable.length === 0 ? null : unreadableManifests(unreadable))
+      return backups
+    },
+    listFolders: async (destination, folders, signal) => {
+      const storage = await open(destination, signal)
+      const unique = new Map<string, StoredBackup>()
+      for (const folder of new Set(folders))
+        for (const backup of (await scan(destination, storage, folder, signal)).backups) {
+          // On a file system that ignores case, `prod` and `Prod` list the same files.
+          const key = `${backup.createdAt} ${backup.file} ${backup.sha256}`
+          if (!unique.has(key)) unique.set(key, backup)
+        }
+      return [...unique.values()].sort(newestFirst)
+    },
+    updateManifest: async ({ destination, path }, change, signal) => {
+      const storage = await open(destination, signal)
+      const manifest = { ...(await readManifest(storage, path, signal)), ...change }
+      const { fileProblem } = store.listBackups(destination, folderOf(path)).find((each) => each.path === path) ?? {}
+      await writeManifest(storage, path, manifest, signal)
+      // The empty version makes the next scan read the file again.
+      store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])
+    },
+    remove: async (backups, signal) => {
+      for (const [destination, own] of Map.groupBy(backups, (each) => each.destination)) {
+        const storage = await open(destination, signal)
+        const cached = new Map(store.listBackups(destination).map((each) => [each.path, each.manifest]))
+        const paths = own.map(({ path }) => path)
+        const dataPaths: string[] = []
+        for (const path of paths)
+          dataPaths.push(dataPath(path, cached.get(path) ?? (await readManifest(storage, path, signal))))
+        // Manifests go first, so that an interruption leaves no manifest without its data.
+        await storage.remove(paths, signal)
+        store.removeBackups(destination, paths)
+        await storage.remove(dataPaths, signal)
+      }
+    },
+  }
+}
+
+const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
+const newestFirst = (a: StoredBackup, b: StoredBackup): number => b.createdAt.localeCompare(a.createdAt)
+
+/** The path that an unfinished file gets when it is complete. A folder's name may contain the suffix, too. */
+const finalPath = (path: string): string =>
+  path.endsWith(PARTIAL_FILE_SUFFIX) ? path.slice(0, -PARTIAL_FILE_SUFFIX.length) : path
+
+/** A folder name that is valid on every system. */
+const toSafeName = (name: string): string =>
+  name.replaceAll(/[^\p{L}\p{N} ._-]/gu, '_').replace(/^\.+|[. ]+$/g, '_')
+
+const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
+
+/** Only the hint names the files, because they may belong to another cluster, and alerts show the message. */
+const unreadableManifests = (paths: readonly string[]): AppError =>
+  new AppError(
+    'backup.damaged',
+    `${pluralize(paths.length, 'backup is not listed because its manifest is', 'backups are not listed because their manifests are')} damaged or from a newer version of Swarmdeck.`,
+    { hint: `Repair ${formatList(paths)}, or move each with its data file out of the destination.` },
+  )
+
+const isZstdError = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && /^(?:ZSTD_error|Z_BUF_ERROR)/.test(String(error.code))

@@ -1,0 +1,203 @@
+// Loads a backup on a node: into a volume or, for a test, into a container that is then removed.
+import { extract } from 'tar-stream'
+import { z } from 'zod'
+import { backupLabel, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { removeContainer } from '../../core/containers/createContainer.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
+import type { StoredBackup } from './backupTypes.ts'
+import { loadDatabase, type NewServer } from './loadDatabase.ts'
+import { cleanUpScratch } from './scratchContainers.ts'
+import { isReservedName } from './swapShare.ts'
+import { createHelperContainer, putFiles, writeFiles } from './volumeFiles.ts'
+import { withTransferProgress } from './transferProgress.ts'
+import type { BackupTools } from './tools.ts'
+
+export interface LoadSource {
+  readonly backup: StoredBackup
+  /** Null for a backup of files. */
+  readonly server: Omit<NewServer, 'volume'> | null
+}
+
+/** A path, relative to the root of the data, that must exist after the load. */
+export interface ExpectedFile {
+  readonly path: string
+  /** Null for the file that marks a server's data folder. */
+  readonly bytes: number | null
+}
+
+export interface LoadTarget {
+  readonly volume: string
+  /** An existing folder in the volume. Files are then unpacked into its subfolder `volume`. */
+  readonly folder: string | null
+  /** The layout that the database's service uses. Without it, the image decides. */
+  readonly database: DatabaseStorage | null
+}
+
+export interface LoadResult {
+  /** For example, `3 databases, 42 tables`. */
+  readonly summary: string
+  readonly expected: readonly ExpectedFile[]
+}
+
+type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
+
+const REMOVE_TIMEOUT_MS = 20_000
+
+/** Rethrows errors from the backup, the database server and Docker. @param target null for a test */
+export async function* loadBackup(
+  host: Host,
+  { backup, server }: LoadSource,
+  target: LoadTarget | null,
+  { copies, logins }: LoadTools,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, LoadResult> {
+  try {
+    return yield* withTransferProgress(`Loading ${backup.name}`, backup.bytes, async (progress): Promise<LoadResult> => {
+      const engine = await host.engine(signal)
+      await cleanUpScratch(engine, signal)
+      const data = progress.count(copies.read(backup, signal))
+      if (server === null) {
+        const files: ArchiveSummary = { count: 0, samples: new Map() }
+        await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
+        const holds = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
+        return { summary: holds, expected: [...new Set(files.samples.values())] }
+      }
+      const dump = { data, bytes: backup.bytes }
+      if (target === null)
+        return {
+          summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
+          expected: [],
+        }
+      const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
+      const volume = { name: target.volume, folder: mountAt }
+      const holds = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
+      return { summary: holds, expected: [{ path: marker, bytes: null }] }
+    })
+  } catch (error) {
+    throw explainLoadError(error, backup, (target?.folder ?? null) !== null)
+  }
+}
+
+/** The target causes these failures, so their code must not mark the backup as damaged. */
+export function explainLoadError(
+  error: unknown,
+  { bytes }: Pick<StoredBackup, 'bytes'>,
+  isShare: boolean,
+): unknown {
+  if (!(error instanceof AppError) || error.code.startsWith('backup.')) return error
+  if (/no space left on device|dis[ck] quota exceeded/i.test(error.message))
+    return new AppError(
+      'operation.failed',
+      `${isShare ? 'The share' : 'The node’s disk'} is full. The backup needs at least ${formatPreciseBytes(bytes)}.`,
+      { hint: isShare ? 'Free space on the share.' : 'Free space there, or restore on another node.' },
+    )
+  if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
+    return new AppError('operation.failed', 'The share does not let root write files and set their owners.', {
+      hint: 'Export it writable and with no_root_squash during the restore.',
+    })
+  return error
+}
+
+async function unpack(
+  engine: Engine,
+  target: LoadTarget | null,
+  { data, logins }: Parameters<typeof writeFiles>[2],
+  signal: AbortSignal,
+): Promise<void> {
+  if (target === null || target.folder === null)
+    return writeFiles(engine, target?.volume ?? null, { data, logins }, signal)
+  const holder = { volume: target.volume, readOnly: false, paused: [], logins }
+  const container = await createHelperContainer(engine, holder, signal)
+  try {
+    await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
+  } finally {
+    await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+      // The next backup or restore removes it.
+    })
+  }
+}
+
+export interface ArchiveSummary {
+  count: number
+  readonly samples: Map<'first' | 'largest' | 'last', ExpectedFile>
+}
+
+/** Passes the archive through unchanged. The summary is complete when the generator ends. */
+export async function* summarizeArchive(
+  archive: AsyncIterable<Uint8Array>,
+  summary: ArchiveSummary,
+): AsyncGenerator<Uint8Array> {
+  const { samples } = summary
+  const tar = extract()
+  tar.on('entry', ({ type, name, size }, entry, next) => {
+    if (type === 'file' || type === 'link') summary.count += 1
+    const [, ...segments] = name.split('/')
+    // A name that is not valid UTF-8 cannot be looked up through the API.
+    if (type === 'file' && !isReservedName(segments[0] ?? '') && !name.includes('\uFFFD')) {
+      const file = { path: segments.join('/'), bytes: size }
+      if (!samples.has('first')) samples.set('first', file)
+      if (size > (samples.get('largest')?.bytes ?? 0)) samples.set('largest', file)
+      samples.set('last', file)
+    }
+    entry.on('end', next)
+    entry.resume()
+  })
+  // Docker reports an invalid archive.
+  tar.on('error', () => {})
+  let wake = (): void => {}
+  const nextEvent = (): Promise<void> => new Promise((resolve) => (wake = resolve))
+  tar.on('drain', () => wake())
+  tar.on('close', () => wake())
+  const closed = new Promise<void>((resolve) => tar.once('close', () => resolve()))
+  try {
+    for await (const chunk of archive) {
+      if (!tar.destroyed && !tar.write(chunk)) await nextEvent()
+      yield chunk
+    }
+    if (!tar.destroyed) tar.end(undefined)
+    await closed
+  } finally {
+    tar.destroy()
+  }
+}
+
+const imageRecord = z.object({
+  Config: z
+    .object({ Env: z.array(z.string()).nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() })
+    .nullish(),
+})
+
+/** Where the server keeps its data according to the image's variables and volumes. */
+async function readImageLayout(
+  engine: Engine,
+  { image, kind, env, args }: Omit<NewServer, 'volume'>,
+  logins: ActionTools['logins'],
+  signal: AbortSignal,
+): Promise<DatabaseStorage> {
+  const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
+  const inspect = async () => imageRecord.parse(await engineRequest(engine, request, signal)).Config
+  const config = await inspect().catch(async (error: unknown) => {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    await pullImage(engine, image, logins, signal)
+    return inspect()
+  })
+  const spec = {
+    Labels: { [backupLabel]: kind },
+    TaskTemplate: { ContainerSpec: { Image: image, Env: env, Args: args } },
+  }
+  const storage = databaseStorage(spec, {
+    env: config?.Env ?? [],
+    volumes: Object.keys(config?.Volumes ?? {}),
+  })
+  if (storage === null) throw new AppError('internal', `${image} has no known data folder.`)
+  return storage
+}

@@ -1,0 +1,106 @@
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { runBatch } from '../../core/actions/runBatch.ts'
+import { seriesIdOf } from './identity.ts'
+import { findProtectedBackups } from './retention.ts'
+import type { BackupTools } from './tools.ts'
+
+type RemoveAction = ActionOf<'backup.remove'>
+
+const describeSelection = ({ copies }: RemoveAction): string =>
+  copies.length === 1 ? `1 backup of ${copies[0]?.name ?? ''}` : `${copies.length} backups`
+
+async function getRemovalWarnings(
+  destination: string,
+  { copies }: RemoveAction,
+  { tools, signal }: ActionContext<BackupTools>,
+): Promise<Consequence[]> {
+  const paths = new Set(copies.flatMap((each) => (each.destination === destination ? each.copy : [])))
+  try {
+    const stored = await tools.copies.list(destination, signal)
+    const lastFull = [...Map.groupBy(stored, seriesIdOf).values()]
+      .flatMap((series) => [...findProtectedBackups(series)])
+      .filter(({ path }) => paths.has(path))
+    const foreign = stored.filter((copy) => paths.has(copy.path) && !tools.copies.isOwn(copy))
+    return [
+      ...[...new Set(lastFull.map(({ name }) => name))].map((name) =>
+        consequence(
+          'bad',
+          `This includes the last full backup of ${name}.`,
+          'A later backup was empty or much smaller.',
+        ),
+      ),
+      ...(foreign.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `This includes ${pluralize(foreign.length, 'backup')} of another swarm.`,
+              'That swarm may still need them.',
+            ),
+          ]),
+    ]
+  } catch (error) {
+    if (signal.aborted || !(error instanceof AppError)) throw error
+    return [consequence('bad', `${destination} is currently unavailable.`, error.message)]
+  }
+}
+
+export async function previewRemoval(action: RemoveAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+  const subject = describeSelection(action)
+  const destinations = [...new Set(action.copies.map(({ destination }) => destination))]
+  const names = [...new Set(action.copies.map(({ name }) => name))]
+  return {
+    subject,
+    title: `Remove ${subject}?`,
+    intro: '',
+    consequences: [
+      consequence(
+        'bad',
+        `${pluralize(action.copies.length, 'backup')} of ${formatList(names)} ${action.copies.length === 1 ? 'is' : 'are'} deleted from ${formatList(destinations)}.`,
+      ),
+      ...(await Promise.all(destinations.map((destination) => getRemovalWarnings(destination, action, context)))).flat(),
+      consequence('ok', 'The data in the cluster is not affected.'),
+    ],
+    confirm: `Remove ${subject}`,
+    destructive: true,
+    typedName: null,
+    note: 'Cannot be undone.',
+  }
+}
+
+export async function removeBackups(action: RemoveAction, { tools }: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const subject = describeSelection(action)
+  const destinations = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
+    ([destination, copies]) => ({
+      title: `Remove ${pluralize(copies.length, 'backup')} from ${destination}`,
+      take: async (signal: AbortSignal) => {
+        await tools.copies.remove(
+          copies.map(({ copy: path }) => ({ destination, path })),
+          signal,
+        )
+        return { state: 'done', detail: 'Removed' } as const
+      },
+    }),
+  )
+  return {
+    target: { kind: 'volume', id: null, name: subject },
+    follow: {
+      kind: 'steps',
+      run: (steps, signal) =>
+        runBatch(
+          destinations,
+          (done, all) => (done === all ? `Removed ${subject}` : `Removed from ${done} of ${all} destinations`),
+          steps,
+          signal,
+        ),
+    },
+    warnings: [],
+    undo: null,
+    action,
+  }
+}

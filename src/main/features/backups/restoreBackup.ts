@@ -1,0 +1,453 @@
+// Restores a backup. It is loaded into a staging area while the services keep running, and verified there. It then becomes a new volume,
+// to which services can move, or replaces the current data, which is kept.
+import { AppError } from '../../../shared/errors.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import { dataAtRiskError } from '../services/index.ts'
+import {
+  createVolume,
+  listVolumeContainers,
+  movedSpec,
+  moveServiceStep,
+  removeVolume,
+  restartServicesStep,
+  stopServiceStep,
+  suspendRecovery,
+  type PrepareFileSave,
+  type StoppedService,
+} from '../storage/index.ts'
+import { isStoppable } from './backUpVolume.ts'
+import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
+import {
+  findLostDatabases,
+  hasStarted,
+  moveOf,
+  otherVolumeChanges,
+  planRestore,
+  volumeExistsError,
+  type RestoreAction,
+  type RestorePlan,
+} from './restorePlan.ts'
+import {
+  createStaging,
+  newStaging,
+  releaseStaging,
+  removeAbandonedStaging,
+  removeStaging,
+  type Staging,
+} from './restoreStaging.ts'
+import { isScratch, cleanUpScratch } from './scratchContainers.ts'
+import { runShareScript, SHARE_BEFORE_PREFIX, shareStagingFolder } from './swapShare.ts'
+import {
+  describeFileFailure,
+  findImageWithShell,
+  runVolumeScript,
+  type ScriptJob,
+  type ScriptResult,
+} from './swapVolumes.ts'
+import { verifyServicesStep, verifyVolume } from './verifyRestore.ts'
+import type { BackupTools } from './tools.ts'
+
+/** A task's container can keep running for a while after its service was scaled to 0. */
+const STOP_TIMEOUT_MS = 60_000
+/** Two renames in a local volume, but one for each top-level entry on a share. */
+const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
+const CHECK_TIMEOUT_MS = 30_000
+const FALLBACK_IMAGE = 'busybox:stable'
+
+/** Nothing is changed before the first step. Errors: `data.atRisk`, and see `planRestore`. */
+export async function restoreBackup(action: RestoreAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await planRestore(action, context)
+  const { volume, isInPlace, users } = plan
+  const risks = findLostDatabases(plan)
+  const isRule = tools.caller.ruleId !== undefined
+  if (risks.length > 0 && (isRule || action.acceptDataLoss !== true)) throw dataAtRiskError(risks, isRule)
+  const stoppedServices = users
+    .filter(isStoppable)
+    .flatMap(({ id, name, mode }) =>
+      mode.kind === 'replicated' ? [{ id, name, replicas: mode.replicas }] : [],
+    )
+  const restore = new Restore(plan, stoppedServices, tools)
+  const steps = [
+    restore.loadStep(),
+    ...(isInPlace
+      ? [
+          ...stoppedServices.map((service) => stopServiceStep(service, tools.replicaJournal)),
+          restore.replaceStep(),
+          ...(stoppedServices.length === 0 ? [] : [restore.startServicesStep()]),
+          restore.cleanUpStep(),
+        ]
+      : [restore.cleanUpStep(), ...(await createMoveSteps(plan, action, context))]),
+    ...(users.length === 0 ? [] : [verifyServicesStep(plan, tools)]),
+  ]
+  const moved =
+    isInPlace || users.length === 0
+      ? ''
+      : `; ${formatList(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it`
+  const summaries = { done: () => restore.describe() + moved, standing: () => restore.describe() }
+  return {
+    target: { kind: 'volume', id: volume, name: volume },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
+    warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
+    undo: null,
+    // Repeating the operation must ask for confirmation again.
+    action: { ...action, acceptDataLoss: undefined },
+    leftovers: () => restore.leftovers(),
+  }
+}
+
+async function createMoveSteps(plan: RestorePlan, { stackFile }: RestoreAction, context: ActionContext): Promise<Step[]> {
+  const { tools } = context
+  const state = await tools.clusterState(context.signal)
+  await tools.guardData?.(await otherVolumeChanges(plan, state, context))
+  return plan.users.map((service) => {
+    const move = moveOf(plan, service, state)
+    const options = { service: service.id, stackFile }
+    const keeper: PrepareFileSave = (engine, signal) =>
+      tools.stackFile.prepareWrite({ ...context, engine, signal }, options, (spec) => movedSpec(spec, move))
+    return moveServiceStep(service, move, () => {}, keeper, tools)
+  })
+}
+
+/** The steps that change data, and the state that they share. */
+class Restore {
+  readonly #plan: RestorePlan
+  readonly #stoppedServices: readonly StoppedService[]
+  readonly #tools: BackupTools
+  /** Set while a staging volume may exist. */
+  #staging: Staging | null = null
+  /** The volume or folder that receives the earlier data. */
+  readonly #before: string | null
+  /** Set while the new volume exists without the complete backup. */
+  #isPartial = false
+  #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
+  /** Set while the share may hold both earlier and restored files. No service may start on it then. */
+  #mayBeMixed = false
+  #expected: readonly ExpectedFile[] = []
+
+  constructor(plan: RestorePlan, stoppedServices: readonly StoppedService[], tools: BackupTools) {
+    this.#plan = plan
+    this.#stoppedServices = stoppedServices
+    this.#tools = tools
+    const stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
+    const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
+    this.#before = plan.isInPlace ? prefix + stamp : null
+  }
+
+  /** Describes where the data currently is. */
+  describe(): string {
+    const { volume, node, share } = this.#plan
+    const before = share === null ? this.#before : `its folder ${this.#before ?? ''}`
+    if (this.#mayBeMixed) return this.#describeMixedShare()
+    if (this.#phase === 'unchanged') return 'The current data was not changed'
+    if (before === null) return `${volume} on ${node.hostname} holds the backup`
+    return this.#phase === 'restored'
+      ? `${volume} holds the backup, and ${before} holds the previous data`
+      : `The earlier data is in ${volume} on ${node.hostname} or in ${before}`
+  }
+
+  #describeMixedShare(): string {
+    const { share, volume } = this.#plan
+    const stoppedServices = this.#stoppedServices
+    const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted: any other earlier files are in its folder ${this.#before ?? ''}, and any other files of the backup are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
+    const repair = 'Check the share. If it is incomplete, restore in place again or move the files manually'
+    if (stoppedServices.length === 0) return `${files}. ${repair}`
+    const names = formatList(stoppedServices.map(({ name }) => name))
+    const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
+    return `${files}. ${names} ${stoppedServices.length === 1 ? 'stays' : 'stay'} stopped. ${repair}. Then run: ${shellLine(['docker', 'service', 'scale', ...counts])}`
+  }
+
+  leftovers(): string[] {
+    const { volume, node } = this.#plan
+    if (this.#mayBeMixed) return [this.#describeMixedShare()]
+    return this.#isPartial
+      ? [
+          `${volume} holds only part of the backup; to remove it, run on ${node.hostname}: docker volume rm ${volume}`,
+        ]
+      : []
+  }
+
+  loadStep(): Step {
+    const { backup, node, volume, isInPlace } = this.#plan
+    return {
+      title: `Load the backup of ${backup.name} ${isInPlace ? 'next to' : 'into'} ${volume} on ${node.hostname}`,
+      run: (_, signal) => this.#unlessStopped(this.#load(signal), signal),
+    }
+  }
+
+  replaceStep(): Step {
+    return {
+      title: `Replace the data of ${this.#plan.volume}`,
+      run: (_, signal) => this.#unlessStopped(this.#replace(signal), signal),
+    }
+  }
+
+  startServicesStep(): Step {
+    const step = restartServicesStep(this.#stoppedServices, this.#tools.replicaJournal)
+    return { ...step, run: (tools, signal) => this.#startUnlessMixed(step.run(tools, signal)) }
+  }
+
+  async *#startUnlessMixed(start: AsyncGenerator<StepProgress, Outcome>): AsyncGenerator<StepProgress, Outcome> {
+    if (!this.#mayBeMixed) return yield* start
+    for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
+    return { state: 'skipped', detail: 'The services stay stopped, because the share may be incomplete' }
+  }
+
+  cleanUpStep(): Step {
+    return { title: 'Remove temporary data', always: true, run: (_, signal) => this.#cleanUp(signal) }
+  }
+
+  async *#unlessStopped(
+    work: AsyncGenerator<StepProgress, Outcome>,
+    signal: AbortSignal,
+  ): AsyncGenerator<StepProgress, Outcome> {
+    try {
+      return yield* work
+    } catch (error) {
+      if (signal.aborted && this.#phase !== 'swapping') return { state: 'stopped' }
+      throw error
+    }
+  }
+
+  async *#load(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { backup, node, volume, share, server, database, isInPlace } = this.#plan
+    const { copies, logins } = this.#tools
+    const host = await this.#tools.nodeHost(node.id, signal)
+    const staging = await this.#prepare(host, signal)
+    // A server loads a dump on the node's disk even for a share, because the share's root is in use.
+    const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
+    const isUpload = folder !== null && server === null
+    const target = {
+      volume: isUpload ? volume : (staging?.staging ?? volume),
+      folder: isUpload ? folder : null,
+      database: database?.mount ? database : null,
+    }
+    let loaded: LoadResult
+    try {
+      loaded = yield* loadBackup(host, this.#plan, target, this.#tools, signal)
+    } catch (error) {
+      if (!signal.aborted) await copies.recordLoad(backup, { error })
+      throw error
+    }
+    const { summary, expected } = loaded
+    this.#expected = expected
+    if (staging !== null && folder !== null && !isUpload) {
+      yield { detail: `Copying the database to ${volume}` }
+      this.#check(await runShareScript(this.#job(host, staging), 'upload', staging, signal))
+    }
+    const location =
+      folder === null ? { volume: target.volume, folder: '' } : { volume, folder: `${folder}/volume` }
+    await verifyVolume(await host.engine(signal), { ...location, expected, logins }, signal)
+    await copies.recordLoad(backup, { holds: summary })
+    if (!isInPlace) {
+      if (staging !== null) {
+        await this.#createNewVolume(host, signal)
+        await this.#swap(host, staging)
+      }
+      this.#isPartial = false
+      this.#phase = 'restored'
+    }
+    return { state: 'done', detail: summary }
+  }
+
+  /** @returns null if the node cannot run the swap script, and the backup goes straight into the new volume */
+  async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
+    const { volume, share, isInPlace } = this.#plan
+    const { logins } = this.#tools
+    const engine = await host.engine(signal)
+    await cleanUpScratch(engine, signal)
+    await removeAbandonedStaging(host, logins, signal).catch(() => {
+      // Another restore's leftovers must not prevent this one.
+    })
+    const image = (await this.#findImage(engine, signal)) ?? (isInPlace ? FALLBACK_IMAGE : null)
+    if (image !== null) {
+      const staging = newStaging({ target: volume, before: this.#before, isShare: share !== null, image })
+      this.#staging = staging
+      await createStaging(host, staging, signal)
+      const job = this.#job(host, staging)
+      try {
+        this.#check(
+          await (share === null
+            ? runVolumeScript(job, 'probe', staging, signal)
+            : runShareScript(job, 'prepare', staging, signal)),
+        )
+        return staging
+      } catch (error) {
+        if (isInPlace || signal.aborted) throw error
+      }
+    }
+    await this.#createNewVolume(host, signal)
+    return null
+  }
+
+  /** Pulls only an image that the restore or a moving service needs on this node anyway. */
+  async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
+    const { backup, server, users } = this.#plan
+    const needed = server?.image ?? users[0]?.image
+    const images = [needed, backup.image, ...users.map(({ image }) => image), FALLBACK_IMAGE]
+    const found = await findImageWithShell(
+      engine,
+      images.filter((image) => typeof image === 'string'),
+      signal,
+    )
+    if (found !== null || needed === undefined) return found
+    return pullImage(engine, needed, this.#tools.logins, signal).then(
+      () => findImageWithShell(engine, [needed], signal),
+      () => null,
+    )
+  }
+
+  async #createVolume(host: Host, name: string, signal: AbortSignal): Promise<boolean> {
+    const labels = this.#plan.backup.volume?.labels ?? {}
+    return createVolume(await host.engine(signal), { name, driver: 'local', options: {}, labels }, signal)
+  }
+
+  async #createNewVolume(host: Host, signal: AbortSignal): Promise<void> {
+    const { node, volume } = this.#plan
+    if (!(await this.#createVolume(host, volume, signal))) throw volumeExistsError(node, volume)
+    this.#isPartial = true
+  }
+
+  async *#replace(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { node, volume, share, mounted } = this.#plan
+    const [staging, before] = [this.#staging, this.#before]
+    if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
+    yield { detail: `Waiting until nothing uses ${volume}` }
+    for (const each of mounted)
+      await waitUntilUnused(await this.#tools.nodeHost(each.nodeId, signal), each.volume, signal)
+    const host = await this.#tools.nodeHost(node.id, signal)
+    signal.throwIfAborted()
+    if (
+      share === null &&
+      !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
+    )
+      throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
+    // Set before the progress report, which saves the leftovers in the crash journal.
+    this.#mayBeMixed = share !== null
+    this.#phase = 'swapping'
+    yield { detail: `Replacing the data of ${volume}` }
+    await this.#swap(host, staging)
+    this.#phase = 'restored'
+    return { state: 'done', detail: `The earlier data is in ${before}` }
+  }
+
+  /** Ignores a stop by the user, which would leave the swap half done. */
+  async #swap(host: Host, staging: Staging): Promise<void> {
+    const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
+    this.#check(
+      await (staging.isShare
+        ? this.#swapShare(host, staging, signal)
+        : runVolumeScript(this.#job(host, staging), 'swap', staging, signal)),
+    )
+    const content = {
+      volume: staging.target,
+      folder: '',
+      expected: this.#expected,
+      logins: this.#tools.logins,
+    }
+    await verifyVolume(await host.engine(signal), content, signal)
+  }
+
+  async #swapShare(host: Host, staging: Staging, signal: AbortSignal): Promise<ScriptResult> {
+    const resumeRecovery = suspendRecovery(this.#stoppedServices, this.#tools.replicaJournal)
+    let result: ScriptResult | undefined
+    try {
+      result = await runShareScript(this.#job(host, staging), 'swap', staging, signal)
+      // The script has moved the earlier content back.
+      if (result.status === 1) this.#phase = 'unchanged'
+      return result
+    } finally {
+      if (result?.status === 0 || result?.status === 1 || (await this.#isShareIntact(host, staging))) {
+        this.#mayBeMixed = false
+        resumeRecovery()
+      }
+    }
+  }
+
+  /** Whether the swap script has exited and left no swap half done. False if that cannot be determined. */
+  async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
+    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
+    try {
+      const holders = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
+      if (holders.some(({ running }) => running)) return false
+      return (await runShareScript(this.#job(host, staging), 'check', staging, signal)).status === 0
+    } catch {
+      return false
+    }
+  }
+
+  async *#cleanUp(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { node, volume } = this.#plan
+    const staging = this.#staging
+    if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
+    try {
+      if (this.#mayBeMixed) return { state: 'skipped', detail: 'Kept, because the share may be incomplete' }
+      yield { detail: 'Removing temporary data' }
+      const host = await this.#tools.nodeHost(node.id, signal)
+      const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
+      const removed = staging === null ? null : await removeStaging(host, staging, options, signal)
+      if (removed?.isUntouched === true) this.#phase = 'unchanged'
+      if (this.#isPartial) await removeVolume(await host.engine(signal), volume, false, signal)
+      this.#isPartial = false
+      return { state: 'done', detail: '' }
+    } catch (error) {
+      const reason = errorMessage(error)
+      const [leftover = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`] =
+        this.leftovers()
+      return { state: 'failed', detail: `${reason} ${leftover}` }
+    } finally {
+      if (staging !== null) releaseStaging(staging)
+    }
+  }
+
+  #job(host: Host, { image }: Staging): ScriptJob {
+    return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
+  }
+
+  #check(result: ScriptResult): void {
+    if (result.status === 0) return
+    const { backup, volume, share, isInPlace } = this.#plan
+    const error = new AppError(
+      'host.commandFailed',
+      `The backup could not be written to ${volume}: ${describeFileFailure(result)}.`,
+      isInPlace && !this.#mayBeMixed
+        ? { hint: 'Restore into a new volume and move the services to it.' }
+        : {},
+    )
+    throw explainLoadError(error, backup, share !== null)
+  }
+}
+
+/** Errors: `volume.inUse`. */
+async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal): Promise<void> {
+  const readHolders = async (): Promise<string[]> => {
+    const engine = await host.engine(signal)
+    const names: string[] = []
+    for (const holder of await listVolumeContainers(engine, volume, signal)) {
+      // A task's container is about to start, and a backup reads through a container that never starts.
+      if (
+        holder.running &&
+        (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))
+      )
+        names.push(isScratch(holder) ? 'A running backup' : holder.name)
+    }
+    return names
+  }
+  await waitUntil({
+    read: readHolders,
+    isDone: (names) => names.length === 0,
+    intervalMs: 500,
+    timeoutMs: STOP_TIMEOUT_MS,
+    timeoutError: (names) => new AppError('volume.inUse', `${formatList(names)} still uses ${volume}.`),
+    signal,
+  })
+}

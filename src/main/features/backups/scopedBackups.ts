@@ -1,0 +1,115 @@
+// One caller's view of the stored backups. It tags new backups with the swarm and the rule, and restricts
+// cluster-scoped tokens to this swarm's backups.
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
+import type { Log } from '../../core/deps.ts'
+import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './backupTypes.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
+import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
+import { findExpiredBackups } from './retention.ts'
+
+interface Deps {
+  readonly store: BackupStore
+  /** A function, because the swarm id is known only once the connection is up. */
+  readonly swarm: () => Swarm
+  readonly log: Log
+  readonly now?: () => Date
+}
+
+const RECORD_TIMEOUT_MS = 30_000
+
+export function createScopedBackups(
+  { store, swarm, log, now = () => new Date() }: Deps,
+  { access, ruleId }: Caller,
+): ScopedBackups {
+  const isRestricted = (access?.clusters ?? null) !== null
+  const onlyOwn = (backups: readonly StoredBackup[]): StoredBackup[] => {
+    const current = swarm()
+    return backups.filter((backup) => belongsTo(backup, current))
+  }
+  const isOwn = (backup: StoredBackup): boolean => belongsTo(backup, swarm())
+  const listOwn: ScopedBackups['listOwn'] = async (destination, signal) =>
+    onlyOwn(await store.list(destination, signal))
+  const find: ScopedBackups['find'] = async (backup, signal) => {
+    const found = await store.find(backup, signal)
+    if (!isRestricted || isOwn(found)) return found
+    throw new AppError(
+      'access.denied',
+      `This is not a backup of ${swarm().name}, and your token is limited to specific clusters.`,
+    )
+  }
+  const checkAccess = async (backup: BackupRef, signal: AbortSignal): Promise<void> => {
+    if (isRestricted) await find(backup, signal)
+  }
+  const sameData = (backups: readonly StoredBackup[], backup: StoredBackup): StoredBackup[] =>
+    onlyOwn(backups).filter(
+      (each) => each.destination === backup.destination && dataIdOfBackup(each) === dataIdOfBackup(backup),
+    )
+  const effectiveKeep = (keep: RetentionPolicy | undefined): RetentionPolicy | undefined =>
+    keep ?? (ruleId === undefined ? undefined : retentionPolicy.parse({}))
+
+  return {
+    isOwn,
+    find,
+    listOwn,
+    list: (destination, signal) =>
+      isRestricted ? listOwn(destination, signal) : store.list(destination, signal),
+    seriesOf: (backup) => sameData(store.listCached(), backup),
+    add: async (destination, backup, data, signal) => {
+      const { swarmId, name } = swarm()
+      if (swarmId === undefined)
+        throw new AppError('connection.notConnected', `The swarm id of ${name} is not known yet.`)
+      const ids = { swarmId, dataId: dataIdOfBackup(backup), ...(ruleId === undefined ? {} : { ruleId }) }
+      return store.add(destination, { ...backup, ...ids }, data, signal)
+    },
+    async *read(backup, signal) {
+      await checkAccess(backup, signal)
+      yield* store.read(backup, signal)
+    },
+    remove: async (backups, signal) => {
+      for (const backup of backups) await checkAccess(backup, signal)
+      await store.remove(backups, signal)
+    },
+    wouldDelete: async (destination, dataIds, requested, signal) => {
+      const keep = effectiveKeep(requested)
+      if (keep === undefined) return []
+      const byData = Map.groupBy(await listOwn(destination, signal), dataIdOfBackup)
+      return [...new Set(dataIds)].flatMap((dataId) => {
+        const series = byData.get(dataId) ?? []
+        if (series[0] === undefined) return []
+        // Assumes a healthy backup of the same size. Any other outcome deletes less.
+        const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
+        const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
+        return findExpiredBackups([next, ...series], ruleId, keep, now())
+      })
+    },
+    prune: async (added, requested, signal) => {
+      const keep = effectiveKeep(requested)
+      if (keep === undefined) return []
+      // A series spans several folders after a connection or a share's volume was renamed.
+      const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
+      const series = sameData(await store.listFolders(added.destination, folders, signal), added)
+      // If another run overlapped, the new backup is not the newest of its series.
+      const expired = findExpiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path)
+      await store.remove(expired, signal)
+      return expired
+    },
+    recordLoad: async (backup, result) => {
+      const at = now().toISOString()
+      const tested =
+        'holds' in result ? { at, passed: true, detail: result.holds } : toFailedTest(result.error, at)
+      if (tested === null) return
+      const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS)
+      try {
+        await checkAccess(backup, signal)
+        await store.updateManifest(backup, { tested, ...(isEmptySummary(tested.detail) ? { empty: true } : {}) }, signal)
+      } catch (error) {
+        log('warn', 'The result of a restore could not be recorded', {
+          path: backup.path,
+          error: String(error),
+        })
+      }
+    },
+  }
+}

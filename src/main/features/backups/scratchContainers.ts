@@ -1,0 +1,66 @@
+// Temporary containers of backups and restores. A label names the process that created them, so they can be removed after a crash.
+import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { labelMap, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { removeContainer } from '../../core/containers/createContainer.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+
+export const scratchLabel = 'swarmdeck.backup-scratch'
+/** Lists the ids of the containers that stay paused while the labeled container exists. */
+const pausedLabel = 'swarmdeck.backup-paused'
+/** Marks containers that must run to completion, even if the process that started them has exited. */
+export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
+const currentProcess = createInstanceId()
+
+export const scratchLabels = (paused: readonly string[] = []): Record<string, string> => ({
+  [scratchLabel]: `${hostname()} ${currentProcess}`,
+  ...(paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }),
+})
+
+const namePrefix = 'swarmdeck-backup-'
+/** Scratch containers that mount a volume get this name, so that they do not count as its users. */
+export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
+export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
+
+const containerRecord = z.object({ Id: z.string(), Created: numberOrZero, State: text, Labels: labelMap })
+
+/** Whether the process that created a container or volume with these labels is gone. */
+export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
+  const [host = '', ...program] = (labels[scratchLabel] ?? '').split(' ')
+  // For a process on another machine, only the age can be checked.
+  const isAlive = host === hostname() ? undefined : () => true
+  return hasInstanceExited({ program: program.join(' '), at: createdAt }, currentProcess, isAlive)
+}
+
+/** Removes the containers of processes that are gone, and unpauses the containers that those processes had paused. */
+export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
+  const about = 'leftover backup containers'
+  const query = { all: true, filters: { label: [scratchLabel] } }
+  const found = parseList(await requestJson(engine, { path: '/containers/json', query, about }, signal), about)
+  for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(containerRecord, each, about))) {
+    if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
+    if (State === 'running' && uninterruptibleLabel in Labels) continue
+    for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean)) await unpauseContainer(engine, id, signal)
+    await removeContainer(engine, Id, signal)
+  }
+}
+
+const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signal: AbortSignal) => {
+  const request = { method: 'POST', path: `/containers/${id}/${verb}`, about: 'a container' } as const
+  try {
+    await engineRequest(engine, request, signal)
+  } catch (error) {
+    // An earlier attempt succeeded but its response was lost, or the container has exited.
+    const isDone =
+      error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
+    if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error
+  }
+}
+/** Docker freezes the container's processes and suspends its health checks. */
+export const pauseContainer = (engine: Engine, id: string, signal: AbortSignal) => setPauseState(engine, id, 'pause', signal)
+export const unpauseContainer = (engine: Engine, id: string, signal: AbortSignal) => setPauseState(engine, id, 'unpause', signal)

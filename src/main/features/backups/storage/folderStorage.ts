@@ -1,0 +1,139 @@
+// Stores backups in a folder on this computer, such as a mounted disk or share.
+import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { AppError } from '../../../../shared/errors.ts'
+import { relativePosixPath } from '../../../core/platform/paths.ts'
+import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage.ts'
+
+const READ_CHUNK_BYTES = 1024 * 1024
+
+export function createFolderStorage(root: string): BackupStorage {
+  const at = (path: string): string => join(root, ...path.split('/'))
+  const list = async (folder: string): Promise<StoredFile[]> => {
+    const entries = await readdir(at(folder), { recursive: true, withFileTypes: true }).catch(
+      (error: unknown) => {
+        if (codeOf(error) === 'ENOENT' && folder !== '') return []
+        throw error
+      },
+    )
+    const files = entries.filter((entry) => entry.isFile())
+    const found = await Promise.all(
+      files.map(async ({ parentPath, name }): Promise<StoredFile[]> => {
+        const path = join(parentPath, name)
+        try {
+          const { size, mtime } = await stat(path)
+          return [{ path: relativePosixPath(root, path), bytes: size, changedAt: mtime }]
+        } catch (error) {
+          // The file was removed after the listing.
+          if (codeOf(error) === 'ENOENT') return []
+          throw error
+        }
+      }),
+    )
+    return found.flat()
+  }
+  return {
+    write: (path, data, signal) =>
+      withStorageErrors(root, async () => {
+        // Fail if the disk is not mounted, rather than create its folder.
+        await stat(root)
+        const target = at(path)
+        const partialPath = target + PARTIAL_FILE_SUFFIX
+        await makeFolders(root, path.split('/').slice(0, -1))
+        const file = await open(partialPath, 'w', 0o600)
+        try {
+          try {
+            for await (const chunk of data) {
+              signal.throwIfAborted()
+              await file.writeFile(chunk)
+            }
+            signal.throwIfAborted()
+            await file.sync()
+          } finally {
+            await file.close()
+          }
+          await rename(partialPath, target)
+        } catch (error) {
+          await rm(partialPath, { force: true })
+          throw error
+        }
+      }),
+    read: async function* (path, signal) {
+      const file = await withStorageErrors(root, async () => {
+        await stat(root)
+        return open(at(path)).catch((error: unknown) => {
+          if (codeOf(error) !== 'ENOENT') throw error
+          throw new AppError('backup.notFound', `${path} is no longer in ${root}.`)
+        })
+      })
+      try {
+        for (;;) {
+          signal.throwIfAborted()
+          const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(READ_CHUNK_BYTES))
+          if (bytesRead === 0) return
+          yield buffer.subarray(0, bytesRead)
+        }
+      } catch (error) {
+        throw toStorageError(root, error)
+      } finally {
+        await file.close()
+      }
+    },
+    list: (folder) => withStorageErrors(root, () => list(folder)),
+    remove: (paths) =>
+      withStorageErrors(root, async () => {
+        for (const path of paths) await rm(at(path), { force: true })
+        // Remove folders that no longer contain backups.
+        for (const folder of new Set(paths.map((path) => dirname(at(path)))))
+          if (folder !== root) await rmdir(folder).catch(() => {})
+      }),
+  }
+}
+
+/** Creates one level at a time, because `recursive` loops forever if a file system such as /proc returns ENOENT. */
+async function makeFolders(root: string, names: readonly string[]): Promise<void> {
+  for (const at of names.keys())
+    await mkdir(join(root, ...names.slice(0, at + 1))).catch((error: unknown) => {
+      if (codeOf(error) !== 'EEXIST') throw error
+    })
+}
+
+async function withStorageErrors<T>(root: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work()
+  } catch (error) {
+    throw toStorageError(root, error)
+  }
+}
+
+const codeOf = (error: unknown): string | null =>
+  error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null
+
+/** Converts known file system errors to an `AppError`, and returns other errors unchanged. */
+function toStorageError(root: string, error: unknown): unknown {
+  const refused = (message: string, hint?: string): AppError =>
+    new AppError('backup.destinationRefused', message, {
+      cause: error,
+      ...(hint === undefined ? {} : { hint }),
+    })
+  switch (codeOf(error)) {
+    case 'ENOSPC':
+    case 'EDQUOT':
+      return new AppError('backup.destinationFull', `There is no space left in ${root}.`, { cause: error })
+    case 'ENOENT':
+    case 'ENOTDIR':
+      return refused(`The folder ${root} does not exist.`, 'Create the folder, or mount its disk or share.')
+    case 'EACCES':
+    case 'EPERM':
+      return refused(`Swarmdeck does not have permission to read or write in ${root}.`)
+    case 'EROFS':
+      return refused(`${root} is on a read-only file system.`)
+    case 'EIO':
+    case 'ESTALE':
+    case 'EHOSTDOWN':
+    case 'ETIMEDOUT':
+      return refused(`The disk or share of ${root} is not responding (${codeOf(error)}).`)
+    default:
+      return error
+  }
+}

@@ -1,0 +1,38 @@
+// A real S3 server checks what the fake cannot: signatures, and the format of its version and upload lists.
+import { randomBytes } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { BackupStorage } from './storage.ts'
+import { hasS3Server, startS3Server, type S3Server } from '../../../../testing/backups/s3Fixture.ts'
+import { createS3Storage } from './s3Storage.ts'
+
+const { signal } = new AbortController()
+
+describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
+  let server: S3Server
+  let place: BackupStorage
+  beforeAll(async () => {
+    server = await startS3Server()
+    await server.client.setBucketVersioning('Enabled')
+    place = createS3Storage(server.place, server.secretKey, { send: fetch, maxAttempts: 4 })
+  }, 300_000)
+  afterAll(() => server.stop())
+
+  test('accepts parts with checksums, and frees every version of a removed object', async () => {
+    const data = randomBytes(40_000_000)
+    await place.write('prod eu/web/a.zst', Readable.from([Buffer.from('first')]), signal)
+    await place.write('prod eu/web/a.zst', Readable.from([data]), signal)
+    expect((await buffer(place.read('prod eu/web/a.zst', signal))).equals(data)).toBe(true)
+    const versions = () => server.client.listObjectVersions('swarms/prod eu/web/a.zst')
+    expect(await versions()).toHaveLength(2)
+    await place.remove(['prod eu/web/a.zst'], signal)
+    expect(await versions()).toEqual([])
+  })
+
+  test('keeps an upload that may still be running', async () => {
+    const id = await server.client.getMultipartUploadId('swarms/prod/db/a.zst')
+    await place.cleanUp?.('prod/db', signal)
+    expect(JSON.stringify(await server.client.listMultipartUploads())).toContain(id)
+  })
+})

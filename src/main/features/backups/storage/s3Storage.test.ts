@@ -1,0 +1,90 @@
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { expect, onTestFinished, test } from 'vitest'
+import { s3Error, startFakeBucket } from '../../../../testing/backups/bucketFixture.ts'
+import { choosePartBytes, createS3Storage } from './s3Storage.ts'
+
+const { signal } = new AbortController()
+const MIB = 2 ** 20
+const GIB = 2 ** 30
+const small = () => Readable.from([Buffer.from('data')])
+
+async function open(options: Parameters<typeof startFakeBucket>[0] = {}) {
+  const bucket = await startFakeBucket(options)
+  onTestFinished(bucket.close)
+  return { bucket, place: createS3Storage(bucket.place, 'secret', { send: fetch, maxAttempts: 2, retryDelayMs: 0 }) }
+}
+
+test.each([0, 8 * GIB, 300 * GIB, 2000 * GIB])('10,000 parts hold twice the expected %i bytes', (bytes) => {
+  expect(choosePartBytes(bytes) * 10_000).toBeGreaterThan(Math.max(2 * bytes, 300 * GIB))
+  expect(choosePartBytes(bytes)).toBeLessThanOrEqual(512 * MIB)
+})
+
+test('uploads equally sized parts with checksums, and retries a throttled part', async () => {
+  const { bucket, place } = await open({ versioned: true, locked: true })
+  const data = Buffer.alloc(67 * MIB, 'seven b')
+  bucket.failures.push(s3Error(429, 'TooManyRequests'))
+  await place.write('a/large', Readable.from([data]), signal, 80 * GIB)
+  expect(bucket.completed).toEqual([[33 * MIB, 33 * MIB, MIB]])
+  expect((await buffer(place.read('a/large', signal))).equals(data)).toBe(true)
+})
+
+test('aborts the upload if the source fails', async () => {
+  const { bucket, place } = await open()
+  async function* failing(): AsyncIterable<Uint8Array> {
+    yield Buffer.alloc(33 * MIB)
+    expect(bucket.uploads.size).toBe(1)
+    throw new Error('the source failed')
+  }
+  await expect(place.write('a/large', failing(), signal)).rejects.toThrow('the source failed')
+  expect([bucket.uploads.size, bucket.versions.size]).toEqual([0, 0])
+})
+
+test.each([
+  [408, 'Timeout'],
+  [503, 'SlowDown'],
+  [400, 'RequestTimeout'],
+])('retries after %i %s', async (status, code) => {
+  const { bucket, place } = await open()
+  bucket.failures.push(s3Error(status, code))
+  await place.write('a/b', small(), signal)
+  expect(bucket.versions.size).toBe(1)
+})
+
+test.each([
+  [400, 'InvalidRequest'],
+  [403, 'AccessDenied'],
+])("reports the server's message for %i %s, without the access key", async (status, code) => {
+  const { bucket, place } = await open()
+  bucket.failures.push(s3Error(status, code, 'Storage cap exceeded for AKID'))
+  await expect(place.write('a/b', small(), signal)).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+    message: expect.stringMatching(/Storage cap exceeded for (?!AKID)/),
+  })
+})
+
+test('frees all versions of a removed object, and no other object', async () => {
+  const { bucket, place } = await open({ versioned: true })
+  for (const path of ['a/b', 'a/b', 'a/b-2']) await place.write(path, small(), signal)
+  await place.remove(['a/b'], signal)
+  expect([...bucket.versions.keys()]).toEqual(['deep/down/a/b-2'])
+})
+
+test('keeps a locked object hidden after it is removed', async () => {
+  const { bucket, place } = await open({ versioned: true, locked: true })
+  await place.write('a/b', small(), signal)
+  await place.remove(['a/b'], signal)
+  expect(await place.list('a', signal)).toEqual([])
+  expect(bucket.versions.get('deep/down/a/b')).toHaveLength(2)
+})
+
+test('aborts only old uploads in the given folder', async () => {
+  const { bucket, place } = await open()
+  const add = (id: string, folder: string, initiated: Date) =>
+    bucket.uploads.set(id, { key: `deep/down/${folder}/file`, initiated, parts: new Map() })
+  add('old', 'a', new Date(0))
+  add('recent', 'a', new Date())
+  add('foreign', 'ab', new Date(0))
+  await place.cleanUp?.('a', signal)
+  expect([...bucket.uploads.keys()]).toEqual(['recent', 'foreign'])
+})

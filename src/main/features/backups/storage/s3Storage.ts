@@ -1,0 +1,300 @@
+// Stores backups in an S3-compatible bucket. Objects appear atomically, and a failed upload is aborted.
+import { createHash } from 'node:crypto'
+import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import type { BackupLocation } from '../../../../shared/model/backupDestination.ts'
+import type { BackupStorage } from './storage.ts'
+
+type Bucket = Extract<BackupLocation, { kind: 's3' }>
+
+const MIB = 2 ** 20
+const MAX_PARTS = 10_000
+/** Enough for 312 GiB. One part is held in memory. */
+const MIN_PART_BYTES = 32 * MIB
+const MAX_PART_BYTES = 512 * MIB
+/** The data may be this many times larger than expected. */
+const GROWTH_FACTOR = 4
+/** Another Swarmdeck may still be writing a more recent upload. Cloudflare R2 uses the same limit. */
+const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
+
+/** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
+export const choosePartBytes = (expectedBytes: number): number =>
+  Math.min(
+    MAX_PART_BYTES,
+    Math.max(MIN_PART_BYTES, Math.ceil((expectedBytes * GROWTH_FACTOR) / MAX_PARTS / MIB) * MIB),
+  )
+
+/** Folders in which an upload ran out of parts. A first backup has no previous size to go by. */
+const oversizedFolders = new Set<string>()
+
+/** Objects are deleted individually, because not every server supports batch deletes. */
+const PARALLEL_DELETES = 8
+
+interface S3Options {
+  readonly send: typeof fetch
+  /** Attempts for a request that fails in transit, or that the server is too busy for. */
+  readonly maxAttempts: number
+  /** The delay before the first retry. Each further delay is four times as long. */
+  readonly retryDelayMs?: number
+}
+
+export function createS3Storage(
+  bucket: Bucket,
+  secretKey: string,
+  { send, maxAttempts, retryDelayMs = 1000 }: S3Options,
+): BackupStorage {
+  const keyOf = (path: string): string => (bucket.folder === '' ? path : `${bucket.folder}/${path}`)
+  const client = (signal: AbortSignal): S3mini =>
+    new S3mini({
+      accessKeyId: bucket.accessKey,
+      secretAccessKey: secretKey,
+      endpoint: `${bucket.url.replace(/\/+$/, '')}/${bucket.bucket}`,
+      region: bucket.region,
+      fetch: (input, init) => send(input, { ...init, signal }),
+    })
+  const withRetries = async <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> => {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await work(client(signal))
+      } catch (error) {
+        signal.throwIfAborted()
+        if (attempt >= maxAttempts || !isTransient(error)) throw toStorageError(error, bucket)
+        await pause(retryDelayMs * 4 ** (attempt - 1), signal)
+      }
+    }
+  }
+  /** In a versioned bucket, as on Backblaze B2, a plain delete only hides the object and frees no space. */
+  const removeObject = async (key: string, signal: AbortSignal): Promise<void> => {
+    const { deleteMarker } = await withRetries(signal, (s3) => s3.deleteObject(key, { versionInfo: true }))
+    if (deleteMarker !== true) return
+    try {
+      const versions = (await withRetries(signal, (s3) => s3.listObjectVersions(key))) ?? []
+      // Markers go last: without its marker, a version that cannot be deleted would become current again.
+      const ordered = versions.toSorted(
+        (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
+      )
+      for (const { VersionId: versionId } of ordered) {
+        if (versionId === undefined) return
+        await withRetries(signal, (s3) => s3.deleteObject({ key, versionId }))
+      }
+    } catch {
+      // Object Lock or the bucket's policy protects old versions on purpose. The object stays hidden.
+      signal.throwIfAborted()
+    }
+  }
+  return {
+    write: async (path, data, signal, expectedBytes = 0) => {
+      const key = keyOf(path)
+      const folderUrl = `${bucket.url}/${bucket.bucket}/${key.slice(0, key.lastIndexOf('/') + 1)}`
+      const partBytes = oversizedFolders.has(folderUrl) ? MAX_PART_BYTES : choosePartBytes(expectedBytes)
+      let upload: string | null = null
+      const uploadedParts: Array<{ readonly partNumber: number; readonly etag: string }> = []
+      try {
+        for await (const { piece, isLast } of splitIntoParts(data, partBytes)) {
+          // Object Lock requires the checksum. It also protects the body, which is not signed.
+          const headers: Record<string, string> = {
+            'content-md5': createHash('md5').update(piece).digest('base64'),
+          }
+          if (isLast && upload === null) {
+            await withRetries(signal, (s3) => s3.putObject(key, piece, undefined, undefined, headers))
+            return
+          }
+          if (uploadedParts.length === MAX_PARTS) {
+            oversizedFolders.add(folderUrl)
+            throw tooLargeError(partBytes)
+          }
+          upload ??= await withRetries(signal, (s3) => s3.getMultipartUploadId(key))
+          const id = upload
+          uploadedParts.push(
+            await withRetries(signal, (s3) =>
+              s3.uploadPart(key, id, piece, uploadedParts.length + 1, {}, undefined, headers),
+            ),
+          )
+        }
+        if (upload === null) return
+        const id = upload
+        const completed = await withRetries(signal, (s3) => s3.completeMultipartUpload(key, id, uploadedParts))
+        // Some servers send a success status before they know the result.
+        if (typeof completed.etag !== 'string')
+          throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
+      } catch (error) {
+        if (upload !== null)
+          await client(AbortSignal.timeout(15_000))
+            .abortMultipartUpload(key, upload)
+            .catch(() => {})
+        throw error
+      }
+    },
+    read: async function* (path, signal) {
+      const response = await withRetries(signal, (s3) => s3.getObjectResponse(keyOf(path)))
+      if (response?.ok !== true || response.body === null) {
+        await response?.body?.cancel()
+        throw new AppError('backup.notFound', `${path} is no longer in ${bucket.bucket}.`)
+      }
+      try {
+        yield* response.body
+      } catch (error) {
+        signal.throwIfAborted()
+        throw toStorageError(error, bucket)
+      }
+    },
+    list: async (folder, signal) => {
+      const start = folder === '' ? '' : `${folder}/`
+      const prefix = keyOf('')
+      const found = await withRetries(signal, (s3) => s3.listObjects('/', keyOf(start)))
+      if (found === null) throw bucketNotFoundError(bucket)
+      return found.map(({ Key, Size, LastModified }) => ({
+        path: Key.slice(prefix.length),
+        bytes: Size,
+        changedAt: LastModified,
+      }))
+    },
+    remove: async (paths, signal) => {
+      for (let at = 0; at < paths.length; at += PARALLEL_DELETES)
+        await Promise.all(
+          paths.slice(at, at + PARALLEL_DELETES).map((path) => removeObject(keyOf(path), signal)),
+        )
+    },
+    cleanUp: async (folder, signal) => {
+      const prefix = keyOf(`${folder}/`)
+      try {
+        const response = await client(signal).listMultipartUploads('/', '', 'GET', { prefix })
+        const uploads = [uploadList.parse(response).ListMultipartUploadsResult.Upload ?? []].flat()
+        for (const { Key, UploadId, Initiated = '' } of uploads)
+          if (Key.startsWith(prefix) && Date.now() - Date.parse(Initiated) > ABANDONED_AFTER_MS)
+            await client(signal).abortMultipartUpload(Key, UploadId)
+      } catch {
+        // Listing uploads needs a permission of its own, which backups do not require.
+      }
+    },
+  }
+}
+
+const pendingUpload = z.object({ Key: z.string(), UploadId: z.string(), Initiated: z.string().optional() })
+const uploadList = z.object({
+  ListMultipartUploadsResult: z.object({
+    Upload: z.union([pendingUpload, z.array(pendingUpload)]).optional(),
+  }),
+})
+
+/** Splits the data into parts. They share one buffer, so a part is valid only until the next one is requested. */
+async function* splitIntoParts(
+  data: AsyncIterable<Uint8Array>,
+  partBytes: number,
+): AsyncIterable<{ readonly piece: Uint8Array<ArrayBuffer>; readonly isLast: boolean }> {
+  const partBuffer = new Uint8Array(partBytes)
+  let filled = 0
+  for await (const chunk of data) {
+    let rest = chunk
+    while (rest.length > 0) {
+      // Yield a full part only when more data follows, since it could otherwise be the last part.
+      if (filled === partBuffer.length) {
+        yield { piece: partBuffer, isLast: false }
+        filled = 0
+      }
+      const slice = rest.subarray(0, partBuffer.length - filled)
+      partBuffer.set(slice, filled)
+      filled += slice.length
+      rest = rest.subarray(slice.length)
+    }
+  }
+  yield { piece: partBuffer.subarray(0, filled), isLast: true }
+}
+
+const destinationError = (message: string, hint?: string, cause?: unknown): AppError =>
+  new AppError('backup.destinationRefused', message, { cause, ...(hint === undefined ? {} : { hint }) })
+const bucketNotFoundError = ({ bucket, url }: Bucket): AppError =>
+  new AppError('backup.destinationRefused', `There is no bucket ${bucket} at ${url}.`, {
+    field: 'place.bucket',
+  })
+
+const tooLargeError = (partBytes: number): AppError =>
+  destinationError(
+    `This backup does not fit into ${MAX_PARTS} parts of ${partBytes / MIB} MiB, and S3 allows no more parts.`,
+    partBytes < MAX_PART_BYTES
+      ? 'Run the backup again without restarting Swarmdeck. It then uses larger parts.'
+      : 'Use a folder or an SSH host as the destination.',
+  )
+
+const readXmlField = (error: S3ServiceError, name: string): string | undefined =>
+  new RegExp(`<${name}>([^<]+)</${name}>`).exec(error.body ?? '')?.[1]
+
+/** Amazon S3 reports a stalled or corrupted upload with status 400. */
+const isTransient = (error: unknown): boolean =>
+  error instanceof S3ServiceError
+    ? (error.status >= 500 && error.status !== 507) ||
+      [408, 429].includes(error.status) ||
+      ['RequestTimeout', 'BadDigest'].includes(readXmlField(error, 'Code') ?? '')
+    : error instanceof S3NetworkError || error instanceof TypeError
+
+/** Converts S3 errors to an `AppError` that names the field to correct, and returns other errors unchanged. */
+function toStorageError(error: unknown, bucket: Bucket): unknown {
+  const at = (field: string, message: string, hint?: string): AppError =>
+    new AppError('backup.destinationRefused', message, {
+      field,
+      cause: error,
+      ...(hint === undefined ? {} : { hint }),
+    })
+  if (error instanceof S3NetworkError || error instanceof TypeError)
+    return at(
+      'place.url',
+      `${bucket.url} is not responding${reasonOf(error)}.`,
+      'Check the address and the firewall.',
+    )
+  if (!(error instanceof S3ServiceError)) return error
+  const code = readXmlField(error, 'Code') ?? error.serviceCode ?? ''
+  const region = readXmlField(error, 'Region')
+  const message = readXmlField(error, 'Message')?.replaceAll(bucket.accessKey, '…').slice(0, 300).trim()
+  const reason = message === undefined ? '' : ` The server reports: ${message.replace(/\.$/, '')}.`
+  switch (code) {
+    case 'NoSuchBucket':
+      return bucketNotFoundError(bucket)
+    case 'InvalidAccessKeyId':
+      return at('place.accessKey', `${bucket.url} does not recognize this access key.`)
+    case 'SignatureDoesNotMatch':
+      return at('secretKey', 'The secret key does not belong to this access key.')
+    case 'RequestTimeTooSkewed':
+      return at(
+        'place.url',
+        `The clocks of this computer and ${bucket.url} differ by more than 15 minutes.`,
+        'Correct the clock on this computer.',
+      )
+    case 'AuthorizationHeaderMalformed':
+    case 'PermanentRedirect':
+    case 'IllegalLocationConstraintException':
+      return at(
+        'place.region',
+        `The bucket ${bucket.bucket} is in ${region === undefined ? 'another region' : `the region ${region}`}.`,
+      )
+    case 'AccessDenied':
+      return at(
+        'place.accessKey',
+        `This access key needs read, write and delete permissions for ${bucket.bucket}.${reason}`,
+      )
+    case 'XMinioStorageFull':
+    case 'QuotaExceeded':
+    case 'InsufficientStorage':
+      return new AppError('backup.destinationFull', `There is no space left in ${bucket.bucket}.`, {
+        cause: error,
+      })
+    default:
+      return error.status === 507
+        ? new AppError('backup.destinationFull', `There is no space left in ${bucket.bucket}.`, {
+            cause: error,
+          })
+        : destinationError(
+            `${bucket.url} rejected the request: ${code === '' ? '' : `${code}, `}status ${error.status}.${reason}`,
+            undefined,
+            error,
+          )
+  }
+}
+
+/** Formats the error code that `fetch` hides in `cause`, such as ` (ECONNREFUSED)`. */
+function reasonOf(error: Error): string {
+  const inner = error instanceof S3NetworkError ? error : error.cause
+  const code = inner instanceof Error && 'code' in inner ? inner.code : null
+  return typeof code === 'string' ? ` (${code})` : ''
+}

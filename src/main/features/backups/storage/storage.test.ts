@@ -1,0 +1,83 @@
+// Every storage type must read, list and remove its files, and leave nothing behind after a failed write.
+// SSH runs in a local shell, and S3 against a fake in-process server.
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { afterAll, expect, test } from 'vitest'
+import { localDeps } from '../../../../testing/docker/hostFixture.ts'
+import { openHost } from '../../../core/hosts/openHost.ts'
+import { isWindows } from '../../../../testing/platform/platformFixture.ts'
+import { startFakeBucket, type FakeBucket } from '../../../../testing/backups/bucketFixture.ts'
+import { createFolderStorage } from './folderStorage.ts'
+import type { BackupStorage } from './storage.ts'
+import { createS3Storage } from './s3Storage.ts'
+import { createSshStorage } from './sshStorage.ts'
+
+const { signal } = new AbortController()
+const folder = mkdtempSync(join(tmpdir(), 'places-'))
+const cleanups: (() => unknown)[] = []
+afterAll(async () => {
+  for (const cleanup of cleanups) await cleanup()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const storages: Readonly<Record<string, () => Promise<BackupStorage>>> = {
+  folder: async () => {
+    mkdirSync(join(folder, 'one'))
+    return createFolderStorage(join(folder, 'one'))
+  },
+  ssh: async () => {
+    mkdirSync(join(folder, "it's two"))
+    const host = openHost(localDeps(folder))({ kind: 'local', socket: '/none' }, { hops: [] })
+    cleanups.push(() => host.close())
+    return createSshStorage(host, join(folder, "it's two"))
+  },
+  s3: async () => createS3Storage(await bucket(), 'secret', { send: fetch, maxAttempts: 2 }),
+}
+
+async function bucket(): Promise<FakeBucket['place']> {
+  const { place, close } = await startFakeBucket()
+  cleanups.push(close)
+  return place
+}
+
+// The SSH destination runs its scripts in the local shell here.
+const runnable = Object.entries(storages).filter(([kind]) => kind !== 'ssh' || !isWindows)
+
+test.each(runnable)('%s writes files atomically', async (_, open) => {
+  const place = await open()
+  const data = randomBytes(20_000_000)
+  async function* chunks(shouldFail: boolean): AsyncIterable<Uint8Array> {
+    for (let at = 0; at < data.length; at += 700_000) yield data.subarray(at, at + 700_000)
+    if (shouldFail) throw new Error('the source broke')
+  }
+  const paths = async (): Promise<string[]> => (await place.list('', signal)).map(({ path }) => path)
+
+  expect(await place.list('prod eu', signal)).toEqual([])
+  await place.write('prod eu/web/a.zst', chunks(false), signal)
+  expect(await place.list('prod eu', signal)).toMatchObject([
+    { path: 'prod eu/web/a.zst', bytes: data.length },
+  ])
+  expect((await buffer(place.read('prod eu/web/a.zst', signal))).equals(data)).toBe(true)
+
+  await expect(place.write('prod eu/web/b.zst', chunks(true), signal)).rejects.toThrow('the source broke')
+  expect(await paths()).toEqual(['prod eu/web/a.zst'])
+  await place.remove(['prod eu/web/a.zst', 'prod eu/web/gone.zst'], signal)
+  expect(await paths()).toEqual([])
+  await expect(buffer(place.read('prod eu/web/a.zst', signal))).rejects.toMatchObject({
+    code: 'backup.notFound',
+  })
+})
+
+test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason for %s', async (code) => {
+  const place = await bucket()
+  const send = () =>
+    Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) }))
+  await expect(createS3Storage(place, 'secret', { send, maxAttempts: 1 }).list('', signal)).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+    field: 'place.url',
+    message: `${place.url} is not responding (${code}).`,
+  })
+})

@@ -1,0 +1,127 @@
+// Tests a restore: loads the backup into a scratch container and records the result in its manifest.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { runSteps, type StepProgress, type Step } from '../../core/actions/steps.ts'
+import { formatUtcTime } from '../cluster/index.ts'
+import { checkReachability } from '../nodes/index.ts'
+import type { StoredBackup } from './backupTypes.ts'
+import { loadBackup, type LoadSource } from './loadBackup.ts'
+import { isEmptySummary } from './manifests.ts'
+import { checkDiskSpace } from './diskSpace.ts'
+import { serverOf } from './restorePlan.ts'
+import type { BackupTools } from './tools.ts'
+
+type TestAction = ActionOf<'backup.test'>
+
+interface TestPlan extends LoadSource {
+  readonly node: SwarmNode
+}
+
+/** Prefers the node that the backup came from, because that node has the image. */
+export async function planTest(
+  { destination, copy: path, name }: Omit<TestAction, 'kind'>,
+  { engine, tools, signal }: Pick<ActionContext<BackupTools>, 'engine' | 'tools' | 'signal'>,
+): Promise<TestPlan> {
+  const state = await tools.clusterState(signal)
+  const backup =
+    path === 'newest'
+      ? await findNewestBackup(destination, name, { tools, signal })
+      : await tools.copies.find({ destination, path }, signal)
+  const service = [...state.services.values()].find((each) => each.name === backup.service)
+  const server = backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, { engine, signal })
+  const ready = [...state.nodes.values()]
+    .filter((each) => each.state === 'ready')
+    .toSorted((a, b) => Number(b.hostname === backup.node) - Number(a.hostname === backup.node))
+  for (const node of ready)
+    if ((await checkReachability(tools, node.id, signal)).kind === 'reached') return { backup, server, node }
+  throw new AppError('engine.conflict', 'The backup cannot be tested, because no node is reachable.')
+}
+
+async function findNewestBackup(
+  destination: string,
+  name: string,
+  { tools, signal }: Pick<ActionContext<BackupTools>, 'tools' | 'signal'>,
+): Promise<StoredBackup> {
+  const found = (await tools.copies.listOwn(destination, signal)).find((backup) => backup.name === name)
+  if (found !== undefined) return found
+  throw new AppError('backup.notFound', `There is no backup of ${name} at ${destination}.`)
+}
+
+export async function previewTest(action: TestAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+  const { backup, server, node } = await planTest(action, context)
+  const subject = `the backup of ${backup.name}`
+  return {
+    subject: backup.name,
+    title: `Test ${subject}?`,
+    intro: `Backup from ${formatUtcTime(backup.createdAt)}, ${formatPreciseBytes(backup.bytes)}.`,
+    consequences: [
+      consequence(
+        'busy',
+        server === null
+          ? `The files are unpacked in a temporary container on ${node.hostname}.`
+          : `The backup is loaded into an empty database in a temporary container on ${node.hostname}, without network access.`,
+        'The container is removed afterward.',
+      ),
+      consequence('ok', 'Services and their data are not touched.'),
+      ...checkDiskSpace(node, backup.bytes, context.tools),
+    ],
+    confirm: `Test ${subject}`,
+    destructive: false,
+    typedName: null,
+    note: null,
+  }
+}
+
+/** Loads the backup, records the result in its manifest, and returns a summary of its contents. */
+export async function* runTest(
+  plan: TestPlan,
+  tools: BackupTools,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, string> {
+  const host = await tools.nodeHost(plan.node.id, signal)
+  try {
+    const { summary } = yield* loadBackup(host, plan, null, tools, signal)
+    await tools.copies.recordLoad(plan.backup, { holds: summary })
+    return summary
+  } catch (error) {
+    if (!signal.aborted) await tools.copies.recordLoad(plan.backup, { error })
+    throw error
+  }
+}
+
+/** Errors: `backup.notFound`, destination errors. */
+export async function testBackup(action: TestAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await planTest(action, context)
+  const { backup, node } = plan
+  let summary = ''
+  const step: Step = {
+    title: `Load the backup on ${node.hostname}`,
+    async *run(_, signal) {
+      try {
+        summary = yield* runTest(plan, tools, signal)
+      } catch (error) {
+        if (signal.aborted) return { state: 'stopped' }
+        throw error
+      }
+      return { state: 'done', detail: summary }
+    },
+  }
+  const closing = {
+    done: () =>
+      `The backup of ${backup.name} ${backup.empty === true || isEmptySummary(summary) ? 'is empty' : 'can be restored'}: ${summary}`,
+    standing: () => 'Services and their data were not touched',
+  }
+  return {
+    target: { kind: 'volume', id: null, name: backup.name },
+    follow: { kind: 'steps', run: (each, stop) => runSteps([step], closing, each, stop) },
+    warnings: [],
+    undo: null,
+    action,
+  }
+}

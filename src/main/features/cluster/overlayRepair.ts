@@ -1,0 +1,80 @@
+// Unlocking a manager can break its overlay networking (a Docker bug). This step restarts Docker until it works.
+import { AppError } from '../../../shared/errors.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { OfflineJob } from './raftState/offlineJob.ts'
+import type { RaftMachine } from './raftState/inspectNode.ts'
+import { retryTransient } from './raftState/retryTransient.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import { lacksOverlays, MAX_DOCKER_RESTARTS, overlaysHint } from '../../core/state/overlayCheck.ts'
+import { readUnlockKey } from './unlockKey.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import type { StepProgress, Step } from '../../core/actions/steps.ts'
+import { createRejoinCheck, waitForMembership } from './restartChecks.ts'
+import { restart } from './restartEngine.ts'
+
+interface OverlayRepairOptions {
+  readonly name: string
+  readonly host: (signal: AbortSignal) => Promise<Host>
+  /** Returns null if Docker was never stopped, which skips the step. */
+  readonly stopped: () => RaftMachine | null
+  /** Whether the swarm can tolerate another restart of this manager. */
+  readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>
+}
+
+const REJOIN_TIMEOUT_MS = 3 * 60_000
+const RESTART_TIMEOUT_MS = 10 * 60_000
+
+/** `pendingMessage` returns null unless Docker may still be down. */
+export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
+  readonly step: Step
+  readonly pendingMessage: () => string | null
+  readonly leftovers: () => string[]
+} {
+  const job = new OfflineJob(name, async (signal) => (await host(signal)).shell(signal))
+  const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
+  const step: Step = {
+    title: `Check overlay networking on ${name}`,
+    always: true,
+    async *run(tools, signal) {
+      const machine = stopped()
+      if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
+      for (let starts = 0; ; starts += 1) {
+        const lacking = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
+          signal,
+          limitMs: REJOIN_TIMEOUT_MS,
+        })
+        if (!lacking) return { state: 'done', detail: 'Working' }
+        const problem = `${name} is unlocked, but cannot create overlay networks`
+        if (starts === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
+          const error = new AppError('engine.failed', `${problem}.`, { hint: overlaysHint })
+          return { state: 'failed', detail: problem, error }
+        }
+        const detail = `${problem}; restarting Docker`
+        yield { detail, log: [detail] }
+        yield* restartAndUnlock(machine)
+      }
+    },
+  }
+  return { step, pendingMessage: () => job.pendingMessage, leftovers: () => job.leftovers }
+
+  /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
+  async function* restartAndUnlock(machine: RaftMachine): AsyncGenerator<StepProgress> {
+    const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
+    const docker = await engine(signal)
+    // The key may have been rotated, or the manager demoted, since the first restart.
+    const { manager } = await readMembership(docker, signal)
+    const key = manager ? await readUnlockKey(docker, signal) : ''
+    let failure: unknown = null
+    try {
+      yield* restart(job, machine, signal)
+    } catch (error) {
+      failure = error
+    }
+    try {
+      yield* waitForMembership(createRejoinCheck(), { engine, name, key, signal, timeoutMs: REJOIN_TIMEOUT_MS })
+    } catch (error) {
+      throw failure ?? error
+    }
+    if (failure !== null) throw failure
+  }
+}

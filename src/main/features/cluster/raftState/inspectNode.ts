@@ -1,0 +1,116 @@
+// Collects the facts needed to stop Docker on a node and change its Raft state.
+import { X509Certificate } from 'node:crypto'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Shell } from '../../../core/hosts/host.ts'
+import type { EngineService } from './engineService.ts'
+import { inspectScript } from './inspectScript.ts'
+import { parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
+
+export interface RaftMachine {
+  /** Docker's data directory (DockerRootDir). */
+  readonly rootDir: string
+  /** Null if the init system is not recognized. */
+  readonly service: EngineService | null
+  readonly missingTools: readonly string[]
+  /** Free space on the file system of `rootDir`. Null if `df` fails. */
+  readonly freeBytes: number | null
+  /** The size of the Raft state and certificates. Null unless the node is a manager. */
+  readonly stateBytes: number | null
+  /** True if the node has swarm state on disk, as a manager or worker. */
+  readonly member: boolean
+  /** True if the node key is encrypted with the unlock key (autolock). */
+  readonly locked: boolean
+  /** True for a manager whose certificate has expired, which prevents it from rejoining. */
+  readonly expired: boolean
+  readonly saved: SavedAddresses | null
+  /** Global addresses, starting with that of the default route. */
+  readonly addresses: readonly string[]
+}
+
+/** Runs as root. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
+export async function inspectRaftNode(shell: Shell, rootDir: string, signal: AbortSignal): Promise<RaftMachine> {
+  return parseInspection(rootDir, await shell.runOrThrow(inspectScript(rootDir), { signal, asRoot: true }))
+}
+
+export function parseInspection(rootDir: string, output: string): RaftMachine {
+  const lines = output.split('\n').map((line) => {
+    const at = line.indexOf(' ')
+    return at < 0 ? { key: line, value: '' } : { key: line.slice(0, at), value: line.slice(at + 1) }
+  })
+  const all = (key: string): string[] => lines.filter((line) => line.key === key).map(({ value }) => value)
+  const kilobytes = (key: string): number | null => {
+    const [value] = all(key)
+    return value !== undefined && /^\d+$/.test(value) ? Number(value) * 1024 : null
+  }
+  const [saved] = all('saved')
+  const [certificate = ''] = all('certificate')
+  return {
+    rootDir,
+    service: serviceOf(all('service')[0], all('unit')),
+    missingTools: all('missing'),
+    freeBytes: kilobytes('free'),
+    stateBytes: kilobytes('state'),
+    member: all('member').length > 0,
+    locked: all('locked').length > 0,
+    expired: isExpired(certificate.replaceAll('|', '\n'), Number(all('clock')[0])),
+    saved: saved === undefined ? null : parseSavedAddresses(saved),
+    addresses: [...new Set(all('address'))],
+  }
+}
+
+/** Always false for a worker certificate. `clock` is the node's time in Unix seconds, which is what Docker uses. */
+export function isExpired(pem: string, clock: number): boolean {
+  try {
+    const { subject, validTo } = new X509Certificate(pem)
+    return /^OU=swarm-manager$/m.test(subject) && Date.parse(validTo) < clock * 1000
+  } catch {
+    return false
+  }
+}
+
+function serviceOf(kind: string | undefined, units: readonly string[]): EngineService | null {
+  switch (kind) {
+    case 'systemd':
+      return { kind, units }
+    case 'openrc':
+    case 'sysv':
+    case 'initd':
+      return { kind }
+    default:
+      return null
+  }
+}
+
+/** Throws `engine.failed` if the init system is unknown or a required tool is missing. */
+export function requireDockerService(machine: RaftMachine, name: string): EngineService {
+  if (machine.service === null) {
+    throw new AppError(
+      'engine.failed',
+      `Swarmdeck cannot determine how to stop and start Docker on ${name}.`,
+      {
+        hint: 'Only systemd, OpenRC and /etc/init.d/docker are supported. Run the commands shown manually.',
+      },
+    )
+  }
+  if (machine.missingTools.length > 0) {
+    throw new AppError(
+      'engine.failed',
+      `Required tools are missing on ${name}: ${machine.missingTools.join(', ')}.`,
+      {
+        hint: 'Install them on the node, then try again.',
+      },
+    )
+  }
+  return machine.service
+}
+
+/** Throws `engine.failed`. */
+export function assertFreeSpace({ freeBytes, rootDir }: RaftMachine, bytes: number, name: string): void {
+  if (freeBytes === null || freeBytes >= bytes) return
+  const mebibytes = (size: number): string => `${Math.ceil(size / 1024 / 1024)} MiB`
+  throw new AppError(
+    'engine.failed',
+    `${rootDir} on ${name} has ${mebibytes(freeBytes)} free, but ${mebibytes(bytes)} is needed temporarily.`,
+    { hint: 'Free up disk space, for example with docker image prune.' },
+  )
+}

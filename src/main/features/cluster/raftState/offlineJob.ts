@@ -1,0 +1,267 @@
+// Starts, monitors and stops a remote job that runs while Docker is stopped. It survives lost connections.
+import { randomBytes } from 'node:crypto'
+import { AppError } from '../../../../shared/errors.ts'
+import { formatTimeout } from '../../../core/actions/deadlines.ts'
+import type { StepProgress } from '../../../core/actions/steps.ts'
+import type { Shell } from '../../../core/hosts/host.ts'
+import type { Job } from './jobScript.ts'
+import { retryTransient } from './retryTransient.ts'
+import { type JobStatus, type WorkDir, createWorkDir } from './workDir.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+/** How long the node may be unreachable while its job runs. */
+export const RECONNECT_TIMEOUT_MS = 10 * 60_000
+const REQUEST_TIMEOUT_MS = 60_000
+
+/** In these phases, Docker is running again and the change is permanent. */
+const committedPhases: ReadonlySet<JobStatus['phase']> = new Set(['started', 'packing', 'packed'])
+
+/** `running` means that the job was stopped or failed, and Docker is running without the change. */
+export type JobResult =
+  | { readonly kind: 'reached'; readonly status: JobStatus }
+  | { readonly kind: 'running'; readonly error: AppError | null }
+
+/** Owns the working directory on the node. */
+export class OfflineJob {
+  readonly machine: string
+  readonly #shell: (signal: AbortSignal) => Promise<Shell>
+  #workDir: WorkDir | null = null
+  /** True from the start of a job until Docker is known to be running again. */
+  #isPending = false
+  /** The node reported that Docker failed to start. */
+  #failedToStart = false
+  #stopRequested = false
+  /** Docker is running with the change, but the node rolls it back unless it is committed. */
+  #awaitingCommit = false
+  #isCommitted = false
+
+  /** `machine` is the node name for messages. `shell` is called for every request, so that it can reconnect. */
+  constructor(machine: string, shell: (signal: AbortSignal) => Promise<Shell>) {
+    this.machine = machine
+    this.#shell = shell
+  }
+
+  /** True if Docker may be down or a change is not yet committed. */
+  get isPending(): boolean {
+    return this.#isPending
+  }
+
+  /** Describes the pending state in a sentence without a final period. Null if nothing is pending. */
+  get pendingMessage(): string | null {
+    if (!this.#isPending) return null
+    if (this.#failedToStart) return `Docker on ${this.machine} is down and must be started manually`
+    return this.#awaitingCommit
+      ? `${this.machine} will roll back automatically within a few minutes`
+      : `Docker on ${this.machine} may still be down, but should restart automatically`
+  }
+
+  /** See `AcceptedAction.leftovers`. */
+  get leftovers(): string[] {
+    if (!this.#isPending) return []
+    const problem = this.#failedToStart ? 'did not start' : 'was stopped and should restart automatically'
+    return [
+      `Docker on ${this.machine} ${problem}; if it is not running, run there: sudo systemctl start docker`,
+    ]
+  }
+
+  /** Creates the directory on first use. */
+  async getWorkDir(rootDir: string, signal: AbortSignal): Promise<WorkDir> {
+    this.#workDir ??= await createWorkDir(this.#shell, rootDir, signal)
+    return this.#workDir
+  }
+
+  /** The start request cannot be aborted, because its outcome must be known. `waitForPhase` handles a stop. */
+  async *start(job: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
+    const workDir = await this.getWorkDir(job.rootDir, signal)
+    signal.throwIfAborted()
+    const token = randomBytes(6).toString('hex')
+    this.#isPending = true
+    this.#failedToStart = false
+    this.#stopRequested = false
+    this.#awaitingCommit = false
+    this.#isCommitted = false
+    const limit = { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS), limitMs: REQUEST_TIMEOUT_MS }
+    yield* retryTransient((each) => workDir.start(job, token, each), limit)
+  }
+
+  /**
+   * If `signal` aborts, asks the job to stop and throws the signal's reason.
+   * @throws AppError `docker.notRunning` if Docker does not start, `timeout` if a phase does not end
+   */
+  async *waitForPhase(
+    until: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
+    signal: AbortSignal,
+  ): AsyncGenerator<StepProgress, JobResult> {
+    const workDir = this.#workDir
+    if (workDir === null) return { kind: 'running', error: null }
+    try {
+      const end = yield* followJob(workDir, until, { machine: this.machine, signal, timeoutMs: RECONNECT_TIMEOUT_MS })
+      if (end.kind === 'stalled') {
+        // The node rolls back and starts Docker, as it does when the user stops the job.
+        await this.#requestStop(workDir)
+        throw new AppError(
+          'timeout',
+          `The job on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${phaseLabels[end.phase] ?? end.phase}.`,
+          { hint: 'Log in to the node, check its disk and run systemctl status docker.' },
+        )
+      }
+      this.#awaitingCommit = end.kind === 'reached' && end.status.phase === 'trying'
+      this.#isCommitted = end.kind === 'reached' && committedPhases.has(end.status.phase)
+      // A job reports that it failed or stopped only after Docker is running again.
+      if (end.kind !== 'reached' || this.#isCommitted) this.#isPending = false
+      if (end.kind === 'reached') return end
+      return { kind: 'running', error: end.kind === 'failed' ? end.error : null }
+    } catch (error) {
+      if (error instanceof AppError && error.code === 'docker.notRunning') this.#failedToStart = true
+      if (signal.aborted) await this.#requestStop(workDir)
+      throw error
+    }
+  }
+
+  /** Waits until Docker is running again. Resends the stop request if there was one. */
+  async *waitForDocker(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
+    const workDir = this.#workDir
+    if (workDir === null || !this.#isPending) return { kind: 'running', error: null }
+    if (this.#stopRequested) yield* retryTransient((each) => workDir.stop(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
+    return yield* this.waitForPhase('started', signal)
+  }
+
+  /** Makes the change permanent. Returns `running` if the node has already rolled it back. */
+  async *commit(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
+    const workDir = this.#workDir
+    if (workDir !== null) yield* retryTransient((each) => workDir.commit(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
+    return yield* this.waitForPhase('started', signal)
+  }
+
+  /**
+   * Asks the last job to undo its change, or runs `rollbackJob` if the change is already committed.
+   * Throws `engine.failed` if the rollback fails, or `docker.notRunning`.
+   */
+  async *rollBack(rollbackJob: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
+    this.#stopRequested = true
+    yield* this.waitForDocker(signal)
+    if (!this.#isCommitted) return
+    yield* this.start(rollbackJob, signal)
+    const end = yield* this.waitForDocker(signal)
+    if (end.kind === 'running') {
+      throw (
+        end.error ??
+        new AppError('engine.failed', `The previous state of ${this.machine} could not be restored.`)
+      )
+    }
+  }
+
+  /**
+   * Deletes the working directory unless Docker may still be down. Returns false if it remains, in which case
+   * the node deletes it after 15 minutes.
+   */
+  async *close(signal: AbortSignal): AsyncGenerator<StepProgress, boolean> {
+    const workDir = this.#workDir
+    if (workDir === null) return true
+    if (this.#isPending) return false
+    try {
+      yield* retryTransient((each) => workDir.remove(each), { signal, limitMs: REQUEST_TIMEOUT_MS })
+      this.#workDir = null
+      return true
+    } catch {
+      return false
+    }
+  }
+
+  /** If the connection is down, `waitForDocker` resends the request. */
+  async #requestStop(workDir: WorkDir): Promise<void> {
+    this.#stopRequested = true
+    await workDir.stop(AbortSignal.timeout(REQUEST_TIMEOUT_MS / 4)).catch(() => {})
+  }
+}
+
+type Phase = JobStatus['phase']
+const phaseOrder: readonly Phase[] = [
+  'waiting',
+  'stopping',
+  'changing',
+  'starting',
+  'trying',
+  'started',
+  'packing',
+  'packed',
+]
+const POLL_INTERVAL_MS = 500
+/** A job that reports no status within this time never started. */
+const START_TIMEOUT_MS = 30_000
+/** Each phase normally takes seconds or minutes. */
+const PHASE_TIMEOUT_MS = 60 * 60_000
+
+const phaseLabels: Readonly<Partial<Record<Phase, string>>> = {
+  stopping: 'Waiting for Docker to stop',
+  changing: 'Docker is stopped',
+  starting: 'Starting Docker',
+  trying: 'Docker is running with the change',
+  started: 'Docker has started',
+  packing: 'Creating the archive',
+}
+
+type JobEnd =
+  | { readonly kind: 'reached'; readonly status: JobStatus }
+  /** Stopped on request. Nothing was changed, and Docker is running. */
+  | { readonly kind: 'stopped' }
+  /** Nothing was changed, and Docker is running. */
+  | { readonly kind: 'failed'; readonly error: AppError }
+  /** The job is stuck in this phase, and Docker may be down. */
+  | { readonly kind: 'stalled'; readonly phase: Phase }
+
+/**
+ * Polls until the job reaches a phase. The job keeps running on the node if the connection drops.
+ * Throws `docker.notRunning` if Docker does not start, `engine.failed` if the job is missing, or the abort reason.
+ * @param timeoutMs how long the node may be unreachable
+ */
+async function* followJob(
+  workDir: WorkDir,
+  until: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
+  { machine, signal, timeoutMs }: { machine: string; signal: AbortSignal; timeoutMs: number },
+): AsyncGenerator<StepProgress, JobEnd> {
+  const startedAt = Date.now()
+  let shown: Phase | null = null
+  let phaseStartedAt = startedAt
+  for (;;) {
+    const status = yield* retryTransient((each) => workDir.status(each), { signal, limitMs: timeoutMs })
+    switch (status.phase) {
+      case 'failed':
+        if (status.reason === 'stopped') return { kind: 'stopped' }
+        return {
+          kind: 'failed',
+          error: new AppError(
+            'engine.failed',
+            `${machine}: ${status.reason}. Nothing was changed, and Docker is running.`,
+            { hint: 'Fix the problem on that node, then try again.' },
+          ),
+        }
+      case 'down':
+        throw new AppError('docker.notRunning', `Docker failed to start on ${machine} (${status.reason}).`, {
+          hint: 'Log in to the node and run systemctl start docker. For details, run journalctl -u docker.',
+          details: { said: status.output.slice(-2000) },
+        })
+      case 'gone':
+        throw new AppError('engine.failed', `The job no longer exists on ${machine}.`, {
+          hint: 'Check that Docker is running on the node.',
+        })
+      case 'waiting':
+        if (Date.now() - startedAt > START_TIMEOUT_MS) {
+          throw new AppError('engine.failed', `The job on ${machine} did not start.`, {
+            hint: 'Nothing was changed. Check whether the node’s disk is full, then try again.',
+          })
+        }
+        break
+      default:
+        if (phaseOrder.indexOf(status.phase) >= phaseOrder.indexOf(until)) return { kind: 'reached', status }
+    }
+    if (status.phase !== shown) {
+      phaseStartedAt = Date.now()
+      yield { detail: phaseLabels[status.phase] ?? 'Starting' }
+    } else if (Date.now() - phaseStartedAt >= PHASE_TIMEOUT_MS)
+      return { kind: 'stalled', phase: status.phase }
+    shown = status.phase
+    await pause(POLL_INTERVAL_MS, signal)
+    signal.throwIfAborted()
+  }
+}

@@ -1,0 +1,176 @@
+// A private working directory on a node for copying, receiving and changing Raft state. Jobs in it survive a lost
+// connection. The node deletes it automatically once it is idle.
+import { AppError } from '../../../../shared/errors.ts'
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import type { Shell } from '../../../core/hosts/host.ts'
+import { checksum, detach, guardScript, jobScript, cleanupScript, type Job } from './jobScript.ts'
+import { processFunctions } from './inspectScript.ts'
+
+export type JobStatus =
+  | { readonly phase: 'stopping' | 'changing' | 'starting' | 'trying' | 'started' | 'packing' }
+  | { readonly phase: 'packed'; readonly sha256: string; readonly bytes: number }
+  /** Docker is running again, and nothing was changed. */
+  | { readonly phase: 'failed'; readonly reason: string }
+  /** The job failed, and Docker does not start. */
+  | { readonly phase: 'down'; readonly reason: string; readonly output: string }
+  /** The working directory does not exist. */
+  | { readonly phase: 'gone' }
+  /** The job has not reported a status yet. */
+  | { readonly phase: 'waiting' }
+
+export interface WorkDir {
+  readonly dir: string
+  /** Like all methods here, this throws shell errors such as `link.lost`. */
+  write(name: string, text: string, signal: AbortSignal): Promise<void>
+  /** Starts the job at most once per token, so it is safe to retry after a lost response. */
+  start(job: Job, token: string, signal: AbortSignal): Promise<void>
+  status(signal: AbortSignal): Promise<JobStatus>
+  /** Asks the job to stop at its next step, roll back any uncommitted change and start Docker. */
+  stop(signal: AbortSignal): Promise<void>
+  /** Makes the change permanent, unless the node has already started to roll it back. */
+  commit(signal: AbortSignal): Promise<void>
+  /** Throws `host.commandFailed` while the `down` marker file exists. */
+  remove(signal: AbortSignal): Promise<void>
+  /** Runs a script as root, with `$dir` and `checksum` defined. Returns its stdout. */
+  run(script: string, signal: AbortSignal): Promise<string>
+  /** Like `run`, but streams stdout as bytes. */
+  bytes(script: string, signal: AbortSignal): AsyncIterable<Uint8Array>
+  /** Streams a file to the node and returns the SHA-256 computed there. */
+  receive(name: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string>
+}
+
+/** If the job and its guard both died, for example in a power loss, this cleans up before reporting the status. */
+export const statusScript = String.raw`
+[ -d "$dir" ] || { echo gone; exit 0; }
+: >"$dir/hold"
+${processFunctions}
+if [ -e "$dir/busy" ] && ! lives "$(cat "$dir/busy")" && ! lives "$(cat "$dir/worker" 2>/dev/null)"; then
+  if [ -e "$dir/down" ]; then sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
+  elif [ ! -e "$dir/finished" ]; then rm -f "$dir/busy"; echo 'failed the job was terminated' >"$dir/status"
+  fi
+fi
+cat "$dir/status" 2>/dev/null || echo waiting
+tail -n 5 "$dir/log" 2>/dev/null
+:`
+
+/** This races with the node's rollback. The first to rename the file wins. */
+export const commitScript = 'mv "$dir/trial" "$dir/kept" 2>/dev/null || :'
+
+const dirPattern = /^\/[^\n]*\/swarmdeck-[A-Za-z0-9]{6}$/
+
+/** Creates the directory inside `rootDir`. `shell` is called for every request, so that it can reconnect. */
+export async function createWorkDir(
+  shell: (signal: AbortSignal) => Promise<Shell>,
+  rootDir: string,
+  signal: AbortSignal,
+): Promise<WorkDir> {
+  const root = shellQuote(rootDir)
+  const output = await (
+    await shell(signal)
+  ).runOrThrow(
+    `umask 077; dir=$(mktemp -d ${root}/swarmdeck-XXXXXX) || exit 1; cat >"$dir/keeper"; ${detach}\ndetach keeper; echo "$dir"`,
+    { signal, asRoot: true, input: cleanupScript },
+  )
+  const dir = output.trim()
+  if (!dirPattern.test(dir))
+    throw new AppError(
+      'engine.failed',
+      'A working directory could not be created in Docker’s data directory.',
+    )
+  return openWorkDir(shell, dir)
+}
+
+export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir: string): WorkDir {
+  const preface = `umask 077; dir=${shellQuote(dir)}; : >"$dir/hold" || exit 1; ${checksum}\n`
+  const must = async (script: string, signal: AbortSignal, input?: string): Promise<string> =>
+    (await shell(signal)).runOrThrow(`${preface}${script}`, {
+      signal,
+      asRoot: true,
+      ...(input === undefined ? {} : { input }),
+    })
+  const write = async (name: string, text: string, signal: AbortSignal): Promise<void> => {
+    const file = shellQuote(name)
+    await must(`cat >"$dir/"${file}.part && mv -f "$dir/"${file}.part "$dir/"${file}`, signal, text)
+  }
+  return {
+    dir,
+    write,
+    async start(job, token, signal) {
+      await write('work', jobScript(job), signal)
+      await write('guard', guardScript, signal)
+      await must(
+        String.raw`${detach}
+${processFunctions}
+[ ! -e "$dir/begun-${token}" ] || exit 0
+rm -f "$dir/status" "$dir/stop" "$dir/changing" "$dir/changed" "$dir/finished" "$dir/worker"
+rm -f "$dir/trial" "$dir/kept" "$dir/undone"
+: >"$dir/begun-${token}"
+who $$ >"$dir/busy"
+detach guard
+waited=0
+while [ "$(cat "$dir/busy" 2>/dev/null)" = "$(who $$)" ] && [ $waited -lt 100 ]; do
+  sleep 0.1 2>/dev/null || sleep 1
+  waited=$((waited+1))
+done`,
+        signal,
+      )
+    },
+    async status(signal) {
+      const output = await (
+        await shell(signal)
+      ).runOrThrow(`dir=${shellQuote(dir)}\n${statusScript}`, { signal, asRoot: true })
+      return parseJobStatus(output)
+    },
+    stop: async (signal) => void (await must(': >"$dir/stop"', signal)),
+    commit: async (signal) => void (await must(commitScript, signal)),
+    async remove(signal) {
+      await (
+        await shell(signal)
+      ).runOrThrow(`[ ! -e ${shellQuote(dir)}/down ] && rm -rf ${shellQuote(dir)}`, { signal, asRoot: true })
+    },
+    run: (script, signal) => must(script, signal),
+    async *bytes(script, signal) {
+      yield* (await shell(signal)).bytes(`${preface}${script}`, { signal, asRoot: true })
+    },
+    async receive(name, bytes, signal) {
+      const file = `"$dir/"${shellQuote(name)}`
+      // Touch `hold` regularly, so that the directory is not deleted during a long upload.
+      const output = await (
+        await shell(signal)
+      ).runOrThrow(
+        `${preface}: >${file}.part || exit 1
+(while [ -e ${file}.part ]; do : >"$dir/hold"; sleep 30; done) </dev/null >/dev/null 2>&1 &
+cat >${file}.part && mv -f ${file}.part ${file} && checksum ${file}`,
+        { signal, asRoot: true, input: bytes },
+      )
+      return output.trim()
+    },
+  }
+}
+
+/** @param output the status line, followed by the end of the job's log */
+export function parseJobStatus(output: string): JobStatus {
+  const [line = '', ...log] = output.split('\n')
+  const [phase = '', ...fields] = line.trim().split(' ')
+  switch (phase) {
+    case 'stopping':
+    case 'changing':
+    case 'starting':
+    case 'trying':
+    case 'started':
+    case 'packing':
+    case 'gone':
+      return { phase }
+    case 'packed': {
+      const [sha256 = '', bytes = ''] = fields
+      if (/^[0-9a-f]{64}$/.test(sha256) && /^\d+$/.test(bytes)) return { phase, sha256, bytes: Number(bytes) }
+      return { phase: 'failed', reason: 'the checksum could not be computed' }
+    }
+    case 'failed':
+      return { phase, reason: fields.join(' ') }
+    case 'down':
+      return { phase, reason: fields.join(' '), output: log.join('\n').trim() }
+    default:
+      return { phase: 'waiting' }
+  }
+}

@@ -1,0 +1,62 @@
+// If a manager's IP address changes (DHCP, a moved VM), it keeps advertising the old one and other nodes cannot
+// reach it. Docker does not notice, so this compares the address with the host's interfaces.
+import { isIP } from 'node:net'
+import { AppError } from '../../../../shared/errors.ts'
+import type { LostAddress } from '../../../../shared/model/swarm.ts'
+import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { hostOf, portOf, joinHostPort } from '../../../core/state/savedAddresses.ts'
+import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
+import { readMembership } from '../../../core/docker/membership.ts'
+
+/** Exits with 0 if the port is open, or if neither bash nor nc is available to check. */
+const portCheckScript = (host: string, port: string): string =>
+  `if command -v bash >/dev/null; then timeout 3 bash -c 'exec 3<>/dev/tcp/${host}/${port}' 2>/dev/null
+  elif command -v nc >/dev/null; then nc -z -w 3 ${host} ${port} 2>/dev/null; fi`
+
+/**
+ * Returns null if the host has the advertised address, if that address responds anyway (a public address with
+ * NAT), or if the host cannot be inspected.
+ */
+export async function findStaleAddress(
+  engine: Engine,
+  host: Pick<Host, 'shell'>,
+  signal: AbortSignal,
+): Promise<LostAddress | null> {
+  const { name, nodeId, nodeAddress, manager, managers } = await readMembership(engine, signal)
+  const advertised = managers.find((each) => each.nodeId === nodeId)?.address ?? joinHostPort(nodeAddress, '2377')
+  if (!manager || isIP(nodeAddress) === 0) return null
+  const hostAddresses = await readServerAddresses(host, signal)
+  const [now] = hostAddresses
+  if (now === undefined || hostAddresses.includes(nodeAddress)) return null
+  const shell = await host.shell(signal)
+  const { code } = await shell.run(portCheckScript(nodeAddress, portOf(advertised)), { signal })
+  return code === 0
+    ? null
+    : { name, old: hostOf(advertised), now, commands: fixCommands(name, now, managers.length > 1) }
+}
+
+const fixCommands = (name: string, now: string, hasOtherManagers: boolean): string[] =>
+  hasOtherManagers
+    ? [
+        '# on another manager',
+        `docker node demote ${name}`,
+        `# on ${name}, then join again with --advertise-addr ${now}`,
+        'docker swarm leave --force',
+      ]
+    : [`# on ${name}`, forceNewCommand(now)]
+
+/** Throws `swarm.oldAddress`, because a join command with that address could not work. */
+export function assertAddressCurrent(stale: LostAddress | null): void {
+  if (stale === null) return
+  const { name, old, now, commands } = stale
+  throw new AppError(
+    'swarm.oldAddress',
+    `${name} still advertises the old address ${old}, which it no longer has, so no node can join.`,
+    {
+      hint: `Give ${name} that address again, or update the advertised address: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
+      details: { old, now },
+    },
+  )
+}

@@ -1,0 +1,121 @@
+// Inspects a node before a Docker restart, and waits for it to rejoin afterward.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Shell } from '../../core/hosts/host.ts'
+import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
+import { retryTransient } from './raftState/retryTransient.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import type { StepProgress, Outcome } from '../../core/actions/steps.ts'
+import { sendKey } from './unlockAction.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+const rootRecord = z.object({ DockerRootDir: text })
+const POLL_INTERVAL_MS = 1000
+
+/** For example, `/var/lib/docker`. */
+export async function dockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
+  const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
+  return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
+}
+
+/** If Docker has just restarted, the connection is about to drop, so allow time to retry. */
+const INSPECT_RETRY_MS = 20_000
+
+export async function* inspectWithRetry(
+  engine: (signal: AbortSignal) => Promise<Engine>,
+  shell: (signal: AbortSignal) => Promise<Shell>,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, RaftMachine> {
+  return yield* retryTransient(
+    async (each) => inspectRaftNode(await shell(each), await dockerRootDir(await engine(each), each), each),
+    { signal, limitMs: INSPECT_RETRY_MS },
+  )
+}
+
+interface WaitOptions {
+  readonly engine: (signal: AbortSignal) => Promise<Engine>
+  readonly name: string
+  /** Used if the manager restarts locked. Empty if there is no key. */
+  readonly key: string
+  readonly signal: AbortSignal
+  readonly timeoutMs: number
+}
+
+/**
+ * Waits until Docker responds and `isReady` accepts its swarm state. Unlocks the node if needed.
+ * Throws `swarm.locked` if there is no key, `swarm.unlockKeyWrong`, or `timeout` with Docker's error message.
+ */
+export async function* waitForMembership(
+  isReady: (membership: SwarmMembership) => boolean,
+  { engine, name, key, signal, timeoutMs }: WaitOptions,
+): AsyncGenerator<StepProgress, SwarmMembership> {
+  const deadline = Date.now() + timeoutMs
+  let unlocking = false
+  for (;;) {
+    const membership = yield* retryTransient(async (each) => readMembership(await engine(each), each), {
+      signal,
+      limitMs: Math.max(0, deadline - Date.now()),
+    })
+    if (isReady(membership)) return membership
+    if (membership.state === 'locked' && !unlocking) {
+      if (key === '') {
+        throw new AppError('swarm.locked', `${name} has restarted and is waiting for the unlock key.`, {
+          hint: 'Unlock the swarm on that node.',
+        })
+      }
+      yield { detail: `${name} is locked; unlocking it`, log: [`Unlocking ${name}`] }
+      yield* retryTransient(async (each) => sendKey(await engine(each), key, true, each), {
+        signal,
+        limitMs: 60_000,
+      })
+      unlocking = true
+      continue
+    }
+    if (Date.now() > deadline) {
+      const reason = membership.error === '' ? `it is ${membership.state}` : membership.error
+      throw new AppError(
+        'timeout',
+        `Docker is running on ${name}, but the node has not rejoined the swarm: ${reason}.`,
+        {
+          hint: 'Docker keeps trying automatically. Check the node again later, or see its Docker log for details.',
+        },
+      )
+    }
+    yield { detail: membership.error === '' ? `${name} is ${membership.state}` : membership.error }
+    await pause(POLL_INTERVAL_MS, signal)
+    signal.throwIfAborted()
+  }
+}
+
+/** True if the node is a manager and its swarm has a leader. */
+export const isActiveManager = ({ state, manager, error }: SwarmMembership): boolean =>
+  state === 'active' && manager && error === ''
+
+/** Right after starting, a manager may briefly report that it is a worker. */
+const ROLE_SETTLE_MS = 10_000
+
+/** Accepts an active manager, or a node that stays a worker because it was demoted while down. Stateful. */
+export function createRejoinCheck(): (membership: SwarmMembership) => boolean {
+  let workerSince: number | null = null
+  return (membership) => {
+    const { state, manager, error } = membership
+    workerSince = state === 'active' && !manager && error === '' ? (workerSince ?? Date.now()) : null
+    return isActiveManager(membership) || (workerSince !== null && Date.now() - workerSince > ROLE_SETTLE_MS)
+  }
+}
+
+/** Turns an error caused by the user stopping the step into a `stopped` outcome. */
+export async function* stopOnAbort(
+  signal: AbortSignal,
+  step: AsyncGenerator<StepProgress, Outcome>,
+): AsyncGenerator<StepProgress, Outcome> {
+  try {
+    return yield* step
+  } catch (error) {
+    if (signal.aborted) return { state: 'stopped' }
+    throw error
+  }
+}

@@ -1,0 +1,75 @@
+// Checks whether a backup's swarm is still running. If so, restoring on a spare server is a test restore.
+// Restoring on one of its managers would break it, because the others would keep talking to that address.
+import { AppError } from '../../../shared/errors.ts'
+import type { Backup } from '../../../shared/model/swarm.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { hostOf } from '../../core/state/savedAddresses.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { isActiveManager } from './restartChecks.ts'
+import type { ClusterTools } from './tools.ts'
+
+/** A manager responds immediately if its swarm has a leader. */
+const REQUEST_TIMEOUT_MS = 5000
+
+export interface RestoreTarget {
+  readonly backup: Pick<Backup, 'swarmId'>
+  /** The node's swarm membership before the restore. */
+  readonly standing: SwarmMembership
+  readonly advertise: string
+}
+
+/**
+ * Returns the name of another connection that reports a leader for the swarm, or null. Also checks this
+ * connection's known managers. Throws `engine.conflict` if the running swarm counts this node as a manager.
+ */
+export async function findRunningSwarm(
+  { backup: { swarmId }, standing, advertise }: RestoreTarget,
+  engine: Engine,
+  {
+    connection,
+    otherConnections,
+    findManagerWithLeader,
+    unlockKeys,
+  }: Pick<ClusterTools, 'connection' | 'otherConnections' | 'findManagerWithLeader' | 'unlockKeys'>,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const results = await Promise.all(
+    otherConnections(swarmId).map(async (other) => ({
+      name: other.name,
+      standing: other.engine === null ? null : await tryReadMembership(other.engine, signal),
+    })),
+  )
+  let reportedBy: string | null = null
+  for (const { name, standing: other } of results) {
+    const isOther = other !== null && other.engineId !== standing.engineId
+    if (!isOther || other.swarmId !== swarmId || !isActiveManager(other)) continue
+    if (other.managers.some(({ address }) => hostOf(address) === hostOf(advertise))) {
+      throw swarmRunningError(name, standing.name)
+    }
+    reportedBy = name
+  }
+  if (reportedBy !== null) return reportedBy
+  if ((standing.swarmId ?? unlockKeys.lastSwarm(connection.id)) !== swarmId) return null
+  const manager = await findManagerWithLeader(engine, signal)
+  if (manager !== null) throw swarmRunningError(manager, standing.name)
+  return null
+}
+
+/** Returns null if Docker does not respond. */
+async function tryReadMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership | null> {
+  try {
+    return await readMembership(engine, AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]))
+  } catch {
+    signal.throwIfAborted()
+    return null
+  }
+}
+
+const swarmRunningError = (reportedBy: string, name: string): AppError =>
+  new AppError(
+    'engine.conflict',
+    `The backed-up swarm is still running: ${reportedBy} reports a leader, and the managers still know ${name}.`,
+    {
+      hint: `To roll back to this backup, stop Docker on the other managers first. To test the backup, restore it on a server that was never a manager.`,
+    },
+  )

@@ -1,0 +1,78 @@
+// Previews the effect of a Docker restart on standalone containers, which Swarm does not restart.
+import { z } from 'zod'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { flag, labelMap, list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+
+const running = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
+const details = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
+/** Keeps an unresponsive node from blocking the preview. */
+const REQUEST_TIMEOUT_MS = 8000
+
+interface StandaloneContainer {
+  readonly name: string
+  /** Started with --rm, so it is deleted when it stops. */
+  readonly autoRemove: boolean
+}
+
+/** Returns a generic warning if the node is unreachable. Throws only if the signal aborts. */
+export async function previewStandaloneContainers(
+  engine: (signal: AbortSignal) => Promise<Engine>,
+  name: string,
+  signal: AbortSignal,
+): Promise<Consequence[]> {
+  try {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    return toConsequences(await listStandaloneContainers(await engine(deadline), deadline), name)
+  } catch {
+    signal.throwIfAborted()
+    return [
+      consequence(
+        'warn',
+        `Any standalone containers on ${name} also stop.`,
+        'They could not be listed. They are restarted afterward, except for those started with --rm, which are deleted.',
+      ),
+    ]
+  }
+}
+
+async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
+  const about = 'its containers'
+  const all = parseRecord(running, await requestJson(engine, { path: '/containers/json', about }, signal), about)
+  const standalone = all.filter(({ Labels }) => Labels['com.docker.swarm.task.id'] === undefined)
+  return Promise.all(
+    standalone.map(async ({ Id, Names }) => {
+      const raw = await requestJson(engine, { path: `/containers/${Id}/json`, about }, signal)
+      const { HostConfig } = parseRecord(details, raw, about)
+      return { name: (Names[0] ?? Id).replace(/^\//, ''), passing: HostConfig?.AutoRemove ?? false }
+    }),
+  )
+}
+
+function toConsequences(standalone: readonly StandaloneContainer[], node: string): Consequence[] {
+  const names = (autoRemove: boolean): string[] =>
+    standalone.filter((each) => each.autoRemove === autoRemove).map(({ name }) => name)
+  const [restarted, autoRemove] = [names(false), names(true)]
+  return [
+    ...(restarted.length === 0
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${pluralize(restarted.length, 'standalone container')} ${restarted.length === 1 ? 'stops' : 'stop'} on ${node}: ${formatList(restarted)}.`,
+            'Standalone containers are restarted once Docker is running again.',
+          ),
+        ]),
+    ...(autoRemove.length === 0
+      ? []
+      : [
+          consequence(
+            'bad',
+            `${formatList(autoRemove)} ${autoRemove.length === 1 ? 'stops and is' : 'stop and are'} deleted.`,
+            'Containers started with --rm are deleted when they stop.',
+          ),
+        ]),
+  ]
+}

@@ -1,0 +1,125 @@
+// Checks whether a new cluster can be forced on a manager, and whether its node key must be decrypted first.
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { dockerRootDir } from './restartChecks.ts'
+import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
+import type { ClusterTools } from './tools.ts'
+
+export type ForceNewAction = ActionOf<'swarm.forceNew'>
+
+export interface SurvivingManager {
+  readonly standing: SwarmMembership
+  readonly machine: RaftMachine
+  /** The unlock key. Null if autolock is off. */
+  readonly key: string | null
+  /** True if Docker must first restart outside the swarm, because the node certificate has expired. */
+  readonly outside: boolean
+}
+
+/** A swarm with a leader responds immediately. Without one, the request takes up to 20 s to fail. */
+const QUORUM_TIMEOUT_MS = 8000
+
+/**
+ * Throws `swarm.none`, `swarm.notManager`, `engine.conflict` if the swarm has a leader, `input.invalid` if the
+ * unlock key is missing, or `host.*` and `ssh.*` if the node cannot be inspected as root.
+ */
+export async function readSurvivor(
+  engine: Engine,
+  action: ForceNewAction,
+  {
+    connection,
+    connectedHost,
+    findManagerWithLeader,
+    unlockKeys,
+  }: Pick<ClusterTools, 'connection' | 'connectedHost' | 'findManagerWithLeader' | 'unlockKeys'>,
+  signal: AbortSignal,
+): Promise<SurvivingManager> {
+  if (action.key !== undefined) assertNotRedacted(action.key, 'key')
+  const standing = await readMembership(engine, signal)
+  const { name, state, manager } = standing
+  if (state === 'inactive') throw new AppError('swarm.none', `${name} is not part of a swarm.`)
+  // A node with an expired certificate does not report its role, so that is read from disk below.
+  const mayBeManager = manager || state === 'locked' || state === 'error'
+  if (!mayBeManager) throw notManagerError(name)
+  const [leads, other] = await Promise.all([hasLeader(engine, standing, signal), findManagerWithLeader(engine, signal)])
+  if (leads) {
+    throw new AppError(
+      'engine.conflict',
+      'The swarm has a leader, so there is no need to force a new cluster.',
+      {
+        hint: 'Doing so would needlessly remove the other managers.',
+      },
+    )
+  }
+  if (other !== null) {
+    throw new AppError(
+      'engine.conflict',
+      `${other} reports that the swarm has a leader, although ${name} cannot reach it.`,
+      {
+        hint: `Forcing a new cluster on ${name} would split the swarm in two. Unlock the node, fix its connection to the other managers, or have it leave and rejoin.`,
+      },
+    )
+  }
+  const machine = await inspectDisk(engine, connectedHost, signal)
+  if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
+  // A running manager can continue with an expired certificate, unless Docker must restart to decrypt the key.
+  const outside = machine.expired && (!manager || machine.locked)
+  if (!machine.locked) return { standing, machine, key: null, outside }
+  const swarmId = unlockKeys.lastSwarm(connection.id)
+  const key = action.key ?? (swarmId === null ? null : unlockKeys.current(swarmId))
+  if (key === null) {
+    throw new AppError('input.invalid', 'The unlock key is required because autolock is on.', {
+      field: 'key',
+      hint: 'Enter the key that docker swarm unlock-key printed. It cannot be retrieved without quorum.',
+    })
+  }
+  return { standing, machine, key, outside }
+}
+
+const notManagerError = (name: string): AppError =>
+  new AppError('swarm.notManager', `${name} is not a manager, so it does not have the swarm state.`, {
+    hint: 'Connect to a node that was a manager, or restore a backup.',
+  })
+
+async function hasLeader(engine: Engine, { error, state }: SwarmMembership, signal: AbortSignal): Promise<boolean> {
+  if (state !== 'active' || error !== '') return false
+  const deadline = AbortSignal.timeout(QUORUM_TIMEOUT_MS)
+  try {
+    await listNodes(engine, AbortSignal.any([signal, deadline]))
+    return true
+  } catch (failure) {
+    if (deadline.aborted || (failure instanceof AppError && failure.code === 'swarm.noQuorum')) return false
+    throw failure
+  }
+}
+
+/**
+ * Without a leader, only the disk shows whether autolock is on. Forcing with an encrypted key drops the node out
+ * of its swarm, and the next init erases its state. Forcing is therefore refused if the disk cannot be read.
+ */
+async function inspectDisk(
+  engine: Engine,
+  connectedHost: ActionTools['connectedHost'],
+  signal: AbortSignal,
+): Promise<RaftMachine> {
+  try {
+    const shell = await (await connectedHost(signal)).shell(signal)
+    return await inspectRaftNode(shell, await dockerRootDir(engine, signal), signal)
+  } catch (error) {
+    signal.throwIfAborted()
+    if (!(error instanceof AppError) || !/^(?:host|ssh|nodeLink)\./.test(error.code)) throw error
+    throw new AppError(
+      error.code,
+      `${error.message} Swarmdeck therefore cannot check whether autolock is on. If it is, forcing a new cluster could destroy this manager’s swarm state.`,
+      {
+        hint: `${error.hint} If you are certain that autolock is off, run docker swarm init --force-new-cluster on the node.`,
+        cause: error,
+      },
+    )
+  }
+}

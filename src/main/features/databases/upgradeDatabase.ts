@@ -1,0 +1,244 @@
+// Upgrades a database to a new major version: stops its clients, dumps it and loads the dump into a new volume.
+// The old volume is kept. Until the new version accepts the app's credentials, any failure or cancel rolls back.
+import { z } from 'zod'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { formatMajorVersion, majorOf, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
+import { passwordFile } from '../../../shared/databases/databaseRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { getFreeDiskBytes, type NewServer } from '../backups/index.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
+import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { prepareImage, staleValueError } from '../services/index.ts'
+import { createVolume, restartServicesStep, stopServiceStep } from '../storage/index.ts'
+import { clientsOf, clientsToStop, readClients, withClientsStopped } from './clients.ts'
+import { copyDatabase } from './copyDatabase.ts'
+import { layoutOf, volumeOf, withData } from './databaseSpec.ts'
+import { acceptWithSteps, updateAndWait } from './databaseSteps.ts'
+import {
+  engineOn,
+  findDatabase,
+  findFreeVolumeName,
+  findDataNode,
+  getCurrentData,
+  runInContainer,
+  findRunningContainer,
+  unknownLocationError,
+} from './findDatabase.ts'
+import { nodeWarnings } from './nodeRequirements.ts'
+import { removeVolumeStep } from './removalSteps.ts'
+import { serverConfigs } from './serverConfigs.ts'
+
+/** Errors: `input.invalid` at `image`, `engine.conflict` if it is not running or its clients cannot be stopped. */
+async function planUpgrade(
+  { service: reference, image }: ActionOf<'database.raise'>,
+  context: ActionContext,
+  isRun = false,
+) {
+  const { engine, tools, signal } = context
+  const found = await findDatabase(reference, context)
+  const { name, service, record, state } = found
+  const problem =
+    withoutDigest(image) === withoutDigest(service.image)
+      ? `${name} already runs ${withoutDigest(image)}.`
+      : findUpgradeProblem(record.engine, service.image, image)
+  if (problem !== null) throw new AppError('input.invalid', problem, { field: 'image' })
+  const old = getCurrentData(found)
+  if (old === null) throw unknownLocationError(name)
+  const database = { id: service.id, name }
+  const clients = isRun ? await readClients(engine, service, state, signal) : clientsOf(service, state)
+  const stops = clientsToStop(found, clients)
+  const running = await findRunningContainer(engine, database, tools, signal)
+  const volume = await findFreeVolumeName(
+    running.engine,
+    `${name}-${majorOf(record.engine, image) ?? ''}`,
+    signal,
+  )
+  const [oldVersion, newVersion] = [formatMajorVersion(record.engine, service.image), formatMajorVersion(record.engine, image)]
+  return { ...found, database, old, node: findDataNode(old, state), volume, stops, was: oldVersion, will: newVersion }
+}
+
+const container = z.object({
+  Env: z.array(z.string()).nullish(),
+  Args: z.array(z.string()).nullish(),
+  User: z.string().nullish(),
+})
+function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
+  const { Env, Args, User } = container.parse(spec.TaskTemplate.ContainerSpec ?? {})
+  return { env: Env ?? [], args: Args ?? [], user: User || null }
+}
+
+export const upgrade = defineAction<'database.raise'>({
+  preview: async (action, context) => {
+    const { name, record, old, node, volume, stops, was: oldVersion, will: newVersion } = await planUpgrade(action, context)
+    const free = getFreeDiskBytes(context.tools).get(node.id)
+    const clients = formatList(stops.map((each) => each.name))
+    return {
+      title: `Upgrade ${name} to ${newVersion}?`,
+      intro: '',
+      consequences: [
+        ...(await nodeWarnings(record.engine, action.image, node, context)),
+        stops.length === 0
+          ? consequence('ok', 'No running service can write to it.')
+          : consequence(
+              'bad',
+              `${clients} ${stops.length === 1 ? 'is' : 'are'} stopped until the new version is running.`,
+              'The downtime lasts as long as the dump and the load. No writes are lost.',
+            ),
+        consequence(
+          'busy',
+          `All data and users are dumped and loaded into the new volume ${volume} on ${node.hostname}.`,
+          record.engine === 'postgres'
+            ? 'Settings made with ALTER SYSTEM or in postgresql.conf are not copied.'
+            : '',
+        ),
+        consequence(
+          'idle',
+          `It needs about as much space as ${old.volume}.`,
+          free === undefined ? '' : `${node.hostname} has ${formatPreciseBytes(free)} free.`,
+        ),
+        consequence(
+          'ok',
+          `${old.volume} is not changed.`,
+          `If the load or the login check fails, ${name} stays on ${oldVersion}.`,
+        ),
+      ],
+      confirm: `Upgrade to ${newVersion}`,
+      destructive: stops.length > 0,
+      typedName: null,
+      note: 'Can be undone with Switch.',
+    }
+  },
+  run: async (action, context) => {
+    const { tools } = context
+    const plan = await planUpgrade(action, context, true)
+    const { name, database, spec, record, old, node, volume, stops, was: oldVersion, will: newVersion } = plan
+    const withRegistryAuth = (await tools.logins(action.image)) !== null
+    const chosen = await prepareImage(
+      context.engine,
+      { image: action.image, withRegistryAuth },
+      tools.logins,
+      context.signal,
+    )
+    const toUpgradedSpec = (current: RawSpec): RawSpec => {
+      const others = [{ ...old, until: new Date().toISOString() }, ...record.others]
+      const data = { record: { ...record, others }, image: action.image, volume, node }
+      return chosen.applyTo(withData(current, data, [...plan.state.nodes.values()]))
+    }
+    const image = imageOf(toUpgradedSpec(spec))
+    const isUpgraded = (current: RawSpec): boolean => volumeOf(current, record.engine) === volume
+    let stage: 'nothing' | 'volume' | 'switch' | 'end' = 'nothing'
+    let summary = ''
+
+    const pullStep: Step = {
+      title: `Pull ${withoutDigest(image)} on ${node.hostname}`,
+      async *run(_, signal) {
+        yield { detail: '' }
+        await pullImage(await engineOn(node.id, tools, signal), image, tools.logins, signal)
+        return { state: 'done', detail: 'Pulled' }
+      },
+    }
+    const copyStep: Step = {
+      title: `Dump ${name} and load it into ${volume}`,
+      async *run(stepTools, signal) {
+        try {
+          const running = await findRunningContainer(await stepTools.engine(signal), database, tools, signal)
+          if (
+            !(await createVolume(
+              running.engine,
+              { name: volume, driver: 'local', options: {}, labels: {} },
+              signal,
+            ))
+          )
+            throw new AppError('engine.conflict', `Another process created ${volume} in the meantime.`)
+          stage = 'volume'
+          const { folder } = layoutOf(record.engine, action.image)
+          const { kind } = serverConfigs[record.engine]
+          const server = { kind, image, volume: { name: volume, folder }, ...settingsOf(toUpgradedSpec(spec)) }
+          summary = yield* withClientsStopped(plan, stepTools, signal, (copySignal) =>
+            copyDatabase({ ...running, name }, server, tools.logins, copySignal),
+          )
+          return { state: 'done', detail: summary }
+        } catch (error) {
+          if (signal.aborted) return { state: 'stopped' }
+          throw error
+        }
+      },
+    }
+    const switchStep: Step = {
+      title: `Start ${newVersion} and check the login`,
+      async *run(stepTools, signal) {
+        const apply = ({ Spec: current }: RawService): RawSpec => {
+          if (isUpgraded(current)) return current
+          const mounted = volumeOf(current, record.engine)
+          if (mounted !== old.volume) throw staleValueError(`The volume of ${name}`, old.volume, mounted)
+          stage = 'switch'
+          return toUpgradedSpec(current)
+        }
+        const outcome = yield* updateAndWait(database, { apply, registryAuth: chosen.registryAuth }, stepTools, signal)
+        if (outcome.state !== 'done') return outcome
+        yield { detail: 'Checking the login' }
+        try {
+          const running = await findRunningContainer(await stepTools.engine(signal), database, tools, signal)
+          await runInContainer(
+            running,
+            serverConfigs[record.engine].afterLoad(passwordFile(name)),
+            `${newVersion} failed its check`,
+            signal,
+          )
+        } catch (error) {
+          if (signal.aborted) return { state: 'stopped' }
+          throw error
+        }
+        stage = 'end'
+        return { state: 'done', detail: 'The login works' }
+      },
+    }
+    const rollbackStep: Step = {
+      title: `Roll back to ${oldVersion} if the upgrade failed`,
+      always: true,
+      async *run(stepTools, signal) {
+        if (stage === 'end' || stage === 'nothing') return { state: 'skipped', detail: 'Not needed' }
+        if (stage === 'switch') {
+          const registryAuth = (await tools.logins(old.image)) ?? undefined
+          const rollback = yield* updateAndWait(database, { apply: () => spec, registryAuth }, stepTools, signal)
+          if (rollback.state !== 'done') return rollback
+          stage = 'volume'
+        }
+        yield* removeVolumeStep({ volume, node }, tools).run(stepTools, signal)
+        return { state: 'done', detail: `${volume} was removed` }
+      },
+    }
+    return acceptWithSteps(database, {
+      action: { ...action, service: name },
+      undo: { kind: 'database.switch', service: name, volume: old.volume },
+      steps: [
+        pullStep,
+        ...stops.map((each) => stopServiceStep(each, tools.replicaJournal)),
+        copyStep,
+        switchStep,
+        rollbackStep,
+        ...(stops.length === 0 ? [] : [restartServicesStep(stops, tools.replicaJournal)]),
+      ],
+      leftovers: () =>
+        stage === 'switch'
+          ? [
+              `${name} may run ${newVersion} on the unverified volume ${volume}, while its data is unchanged in ${old.volume}; to check it, run: docker service ps ${name}`,
+            ]
+          : [],
+      closing: {
+        done: () => `${name} runs ${newVersion} with ${summary}`,
+        describeState: () =>
+          stage === 'end'
+            ? `${name} runs ${newVersion}`
+            : stage === 'switch'
+              ? `The data of ${name} is unchanged in ${old.volume}; switch to it on the ${record.app} page`
+              : `${name} still runs ${oldVersion}, with all its data`,
+      },
+    })
+  },
+})

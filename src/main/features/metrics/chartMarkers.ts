@@ -1,0 +1,75 @@
+// Chart markers for changes to a node, service or stack. Swarmdeck's changes come from the audit log, and
+// external changes from the activity history.
+import type { AuditEntry } from '../../../shared/model/audit.ts'
+import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+
+type Marker = MetricsHistory['marks'][number]
+type Entry = Pick<AuditEntry, 'at' | 'what' | 'target' | 'text' | 'outcome'>
+
+export interface MarkersInput {
+  readonly kind: MetricsSubject['kind']
+  /** The subject's name in the audit log and in events. For a service, followed by its stack's name. */
+  readonly names: readonly string[]
+  /** Newest first. */
+  readonly audit: readonly Entry[]
+  readonly events: readonly SwarmEvent[]
+  /** Milliseconds. */
+  readonly since: number
+}
+
+/** One change emits several events, and a stack's services are updated in sequence. */
+const MERGE_WINDOW_MS = 20_000
+
+/** Oldest first. */
+export function buildMarkers({ kind, names, audit, events, since }: MarkersInput): Marker[] {
+  const audited = audit
+    .filter((entry) => isMark(entry, kind, names))
+    .map(({ at, text }) => ({ at: Date.parse(at), text: text.charAt(0).toUpperCase() + text.slice(1) }))
+  const external = events.flatMap((event): Marker[] => {
+    const text = isAbout(event, kind, names) ? describeChange(event) : null
+    return text === null ? [] : [{ at: Date.parse(event.at), text }]
+  })
+  const marks: Marker[] = [...audited]
+  // Prefer specific markers, such as an image version, over the generic text.
+  for (const mark of external.toSorted((a, b) => Number(isGeneric(a)) - Number(isGeneric(b)) || a.at - b.at))
+    if (!marks.some(({ at }) => Math.abs(at - mark.at) < MERGE_WINDOW_MS)) marks.push(mark)
+  return marks.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at)
+}
+
+/** A stack deploy also marks its services. Refused actions changed nothing. */
+function isMark(
+  { what, target, outcome }: Entry,
+  kind: MetricsSubject['kind'],
+  names: readonly string[],
+): boolean {
+  const prefixes = kind === 'node' ? ['node'] : ['service', 'stack']
+  return outcome !== 'refused' && prefixes.includes(what.split('.')[0] ?? '') && names.includes(target)
+}
+
+const isAbout = (
+  { type, actorName }: SwarmEvent,
+  kind: MetricsSubject['kind'],
+  names: readonly string[],
+): boolean =>
+  kind === 'stack'
+    ? type === 'service' && actorName.startsWith(`${names[0]}_`)
+    : type === kind && actorName === names[0]
+
+const GENERIC_TEXT = 'Settings changed'
+const isGeneric = ({ text }: Marker): boolean => text === GENERIC_TEXT
+
+/** Null for events that no user caused. */
+function describeChange({ attributes, text, changes = [] }: SwarmEvent): string | null {
+  const image = attributes['image.new']
+  if (image !== undefined) return `Update to ${withoutDigest(image)}`
+  const replicas = attributes['replicas.new']
+  if (replicas !== undefined) return `Scale to ${replicas}`
+  const update = changes.find((change) => change.startsWith('image '))
+  if (update !== undefined)
+    return `Update to ${update.replace(/^.* → /, '').replace(/@sha256:[0-9a-f]+…?$/, '')}`
+  if (changes.length > 0) return GENERIC_TEXT
+  const isManual = attributes['availability.new'] !== undefined || attributes['role.new'] !== undefined
+  return isManual ? text.charAt(0).toUpperCase() + text.slice(1) : null
+}

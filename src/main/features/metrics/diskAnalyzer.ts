@@ -1,0 +1,83 @@
+// Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour.
+import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
+import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+
+export interface DiskAnalyzerDeps {
+  readonly read: (nodeId: string, signal: AbortSignal) => Promise<NodeDisk>
+  /** Used bytes over the last hour, evenly spaced; null for gaps. */
+  readonly lastHour: (
+    nodeId: string,
+  ) => Promise<{ readonly times: readonly number[]; readonly used: readonly (number | null)[] }>
+}
+
+interface DiskAnalysis {
+  readonly checkedAt: number
+  readonly parts: NodeDisk['parts']
+  /** Bytes per millisecond. */
+  readonly growth: number
+}
+
+const HOUR_MS = 3_600_000
+/** Docker measures volumes file by file, which is slow. */
+const SCAN_TIMEOUT_MS = 5 * 60_000
+const FORECAST_HORIZON_MS = 24 * HOUR_MS
+/** A shorter history is too unreliable for a forecast. */
+const MIN_HISTORY_MS = 20 * 60_000
+
+export class DiskAnalyzer {
+  readonly #deps: DiskAnalyzerDeps
+  readonly #analyses = new Map<string, DiskAnalysis>()
+
+  constructor(deps: DiskAnalyzerDeps) {
+    this.#deps = deps
+  }
+
+  /** Adds the cached disk details. Missing details are fetched in the background for the next call. */
+  explain(pressures: readonly ResourcePressure[], now: number): ResourcePressure[] {
+    const full = new Set(pressures.flatMap(({ kind, id }) => (kind === 'diskFull' ? [id] : [])))
+    for (const id of this.#analyses.keys()) if (!full.has(id)) this.#analyses.delete(id)
+    return pressures.map((pressure) => {
+      if (pressure.kind !== 'diskFull') return pressure
+      const known = this.#analyses.get(pressure.id)
+      if (known === undefined || now - known.checkedAt >= HOUR_MS) void this.#analyze(pressure.id, now, known)
+      if (known === undefined) return pressure
+      const fullInMs = known.growth > 0 ? pressure.left / known.growth : Infinity
+      return { ...pressure, disk: { parts: known.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null } }
+    })
+  }
+
+  async #analyze(
+    nodeId: string,
+    checkedAt: number,
+    before: DiskAnalysis = { checkedAt, parts: [], growth: 0 },
+  ): Promise<void> {
+    this.#analyses.set(nodeId, { ...before, checkedAt })
+    const signal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
+    // Ignore errors: the finding is still useful without the details.
+    const [growth, parts] = await Promise.all([
+      this.#deps.lastHour(nodeId).then(growthOf, () => 0),
+      this.#deps.read(nodeId, signal).then(
+        (disk) => disk.parts,
+        () => before.parts,
+      ),
+    ])
+    if (this.#analyses.has(nodeId)) this.#analyses.set(nodeId, { checkedAt, growth, parts })
+  }
+}
+
+/** Bytes per millisecond from the first to the last reading, or 0 if the history is too short. */
+export function growthOf({
+  times,
+  used,
+}: {
+  readonly times: readonly number[]
+  readonly used: readonly (number | null)[]
+}): number {
+  const known = times.flatMap((at, index) => {
+    const bytes = used[index] ?? null
+    return bytes === null ? [] : [{ at, bytes }]
+  })
+  const [first, last] = [known[0], known.at(-1)]
+  if (first === undefined || last === undefined || last.at - first.at < MIN_HISTORY_MS) return 0
+  return (last.bytes - first.bytes) / (last.at - first.at)
+}

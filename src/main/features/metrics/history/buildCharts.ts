@@ -1,0 +1,65 @@
+// Builds chart series from the history: the total first, then the breakdown, largest first.
+import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
+import { rounded } from '../nodeMetrics.ts'
+import type { HistoryData } from './historyStore.ts'
+import type { SeriesKey, Measure, Subject } from './series.ts'
+
+type Series = MetricsHistory['cpu'][number]
+type Row = ReadonlyArray<number | null>
+
+/** More series would be unreadable. The total still includes all of them. */
+const MAX_BREAKDOWN_SERIES = 12
+
+export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 'network' | 'byNode'>
+
+/** Per-node series are named by node id. @param cores scales task CPU to a percentage of the whole node */
+export function buildCharts({ times, lines }: HistoryData, subject: Subject, cores: number): Charts {
+  const rows = (
+    measure: Measure,
+    matches: (key: SeriesKey) => boolean,
+    factor = 1,
+    nameOf = ({ name }: SeriesKey): string => name,
+  ): Map<string, Row> => {
+    const byName = new Map<string, Row>()
+    for (const { key, values } of lines) {
+      if (!matches(key)) continue
+      const row = values[measure].map((value) => (Number.isNaN(value) ? null : rounded(value * factor)))
+      const name = nameOf(key)
+      const known = byName.get(name)
+      // A task that moved has a series on each node, and a start-first update briefly runs it twice.
+      byName.set(name, known ? sumRows([known, row]) : row)
+    }
+    return byName
+  }
+  const isTotal = ({ kind }: SeriesKey): boolean => kind === (subject.kind === 'node' ? 'node' : 'service')
+  const isPart = ({ kind }: SeriesKey): boolean => kind === (subject.kind === 'stack' ? 'service' : 'task')
+  const totalSeries = (measure: Measure, name = ''): Series[] => {
+    const all = [...rows(measure, isTotal).values()]
+    return all.length === 0 ? [] : [{ name, values: [...sumRows(all)] }]
+  }
+  const breakdown = (measure: Measure, factor = 1, nameOf?: (key: SeriesKey) => string): Series[] =>
+    [...rows(measure, isPart, factor, nameOf)]
+      .filter(([, values]) => values.some((value) => value !== null))
+      .sort(([, one], [, other]) => total(other) - total(one))
+      .slice(0, MAX_BREAKDOWN_SERIES)
+      .map(([name, values]) => ({ name, values: [...values] }))
+  const perNode = (measure: Measure): Series[] =>
+    subject.kind === 'service' ? breakdown(measure, 1, ({ nodeId }) => nodeId) : []
+  return {
+    times: [...times],
+    byNode: { cpu: perNode('cpu'), memory: perNode('memory') },
+    cpu: [...totalSeries('cpu'), ...breakdown('cpu', subject.kind === 'node' ? 1 / Math.max(1, cores) : 1)],
+    memory: [...totalSeries('memory'), ...breakdown('memory')],
+    disk: subject.kind === 'node' ? totalSeries('disk') : [],
+    network: [...totalSeries('networkIn', 'in'), ...totalSeries('networkOut', 'out')],
+  }
+}
+
+/** Sums point by point. A point is null only if it is null in all rows. */
+const sumRows = (rows: readonly Row[]): Row =>
+  (rows[0] ?? []).map((_, at) => {
+    const known = rows.flatMap((row) => row[at] ?? [])
+    return known.length === 0 ? null : rounded(known.reduce((sum, value) => sum + value, 0))
+  })
+
+const total = (row: Row): number => row.reduce<number>((sum, value) => sum + (value ?? 0), 0)

@@ -1,0 +1,261 @@
+// The metrics history of all clusters. Recent blocks are held in memory and flushed to the file, if there is one.
+import { blockMs, resolutions, ranges, type Resolution, type HistoryRange } from './resolutions.ts'
+import {
+  belongsTo,
+  idOf,
+  measures,
+  measureCounts,
+  type Batch,
+  type SeriesKey,
+  type Measure,
+  type Subject,
+} from './series.ts'
+
+/** A time range of one series. `values` holds one run per measure, with NaN for gaps. */
+export interface Block {
+  readonly grain: number
+  readonly start: number
+  readonly values: Float32Array
+}
+export interface StoredBlock extends Block {
+  readonly key: SeriesKey
+}
+
+/** Every method may throw SQLite errors. */
+export interface BlockFile {
+  /** The subject's blocks that end after `from`. */
+  read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[]
+  /** Gaps in a new block keep their stored values, which another process or an earlier run may have written. */
+  write(connectionId: string, blocks: readonly StoredBlock[]): void
+}
+
+/** Fills the gaps in `newer` from `older`. */
+export const mergeValues = (newer: Float32Array, older: Float32Array | undefined): Float32Array =>
+  older?.length === newer.length
+    ? newer.map((value, at) => (Number.isNaN(value) ? (older[at] ?? NaN) : value))
+    : newer
+
+/** Chart input: for each series with data, one row of values per measure. */
+export interface HistoryData {
+  readonly times: readonly number[]
+  readonly lines: ReadonlyArray<{
+    readonly key: SeriesKey
+    readonly values: Readonly<Record<Measure, number[]>>
+  }>
+}
+
+interface OpenBlock extends Block {
+  /** The slot being filled, and how much of its duration the mean covers so far. */
+  slot: number
+  filledMs: number
+  isDirty: boolean
+}
+
+interface Series {
+  readonly key: SeriesKey
+  /** Newest last. */
+  readonly blocks: OpenBlock[]
+}
+
+export class HistoryStore {
+  readonly #file: BlockFile | null
+  readonly #clusters = new Map<string, Map<string, Series>>()
+
+  /** @param file if null, only in-memory data is available */
+  constructor(file: BlockFile | null) {
+    this.#file = file
+  }
+
+  add({ connectionId, from, to, samples, paceMs = 0 }: Batch): void {
+    const lines = this.#clusters.get(connectionId) ?? new Map<string, Series>()
+    this.#clusters.set(connectionId, lines)
+    for (const { values, ...key } of samples) {
+      const id = idOf(key)
+      const line = lines.get(id) ?? { key, blocks: [] }
+      lines.set(id, line)
+      for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
+        // Skip slots much finer than the readings. They would only repeat values: 100 MB an hour for 10,000 services.
+        if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
+        for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
+          const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
+          addToSlot(line, grain, slot, ms, values)
+        }
+      }
+    }
+  }
+
+  read(connectionId: string, subject: Subject, range: HistoryRange, now: number): HistoryData {
+    const { ms, stepMs, resolutions: from } = ranges[range]
+    const count = Math.round(ms / stepMs)
+    const first = (Math.floor(now / stepMs) - count + 1) * stepMs
+    const times = Array.from({ length: count }, (_, at) => first + at * stepMs)
+    const totals = new Map<string, { key: SeriesKey; sums: Float64Array; counts: Uint16Array }>()
+    for (const grain of from) {
+      const isCovered = times.map((_, at) =>
+        [...totals.values()].some(({ counts }) =>
+          measures.some((__, row) => (counts[row * count + at] ?? 0) > 0),
+        ),
+      )
+      for (const { key, start, values } of this.#blocks(connectionId, subject, grain, first)) {
+        const id = idOf(key)
+        const line = totals.get(id) ?? {
+          key,
+          sums: new Float64Array(measures.length * count),
+          counts: new Uint16Array(measures.length * count),
+        }
+        totals.set(id, line)
+        accumulate({ start, values, grain }, first, stepMs, line, isCovered)
+      }
+    }
+    // The last interval may have just started and still be empty.
+    const last = count - 1
+    const isEmpty = [...totals.values()].every(({ counts }) =>
+      measures.every((_, measure) => counts[measure * count + last] === 0),
+    )
+    if (isEmpty) times.pop()
+    return {
+      times,
+      lines: [...totals.values()].map(({ key, sums, counts }) => {
+        const row = (measure: Measure): number[] => {
+          const offset = measures.indexOf(measure) * count
+          return times.map((_, at) => (sums[offset + at] ?? 0) / (counts[offset + at] ?? 0))
+        }
+        return {
+          key,
+          values: {
+            cpu: row('cpu'),
+            memory: row('memory'),
+            networkIn: row('networkIn'),
+            networkOut: row('networkOut'),
+            disk: row('disk'),
+          },
+        }
+      }),
+    }
+  }
+
+  /**
+   * Writes changed blocks if this process is the writer, and evicts old blocks from memory.
+   * @throws file errors. Unwritten blocks stay in memory until they expire.
+   */
+  flush(now: number, writes: boolean): void {
+    const file = writes ? this.#file : null
+    try {
+      for (const [connectionId, lines] of this.#clusters) {
+        const dirty = [...lines.values()].flatMap(({ key, blocks }) =>
+          blocks.flatMap((block) => (block.isDirty && resolutions[block.grain]?.lasting ? [{ key, block }] : [])),
+        )
+        if (file === null || dirty.length === 0) continue
+        file.write(
+          connectionId,
+          dirty.map(({ key, block: { grain, start, values } }) => ({ key, grain, start, values })),
+        )
+        for (const { block } of dirty) block.isDirty = false
+      }
+    } finally {
+      this.#evictOld(now)
+    }
+  }
+
+  forget(connectionId: string): void {
+    this.#clusters.delete(connectionId)
+  }
+
+  /** Merges the in-memory blocks with those in the file. */
+  #blocks(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[] {
+    const resolution = resolutions[grain]
+    if (resolution === undefined) return []
+    const inMemory = [...(this.#clusters.get(connectionId)?.values() ?? [])]
+      .filter(({ key }) => belongsTo(key, subject))
+      .flatMap(({ key, blocks }) =>
+        blocks
+          .filter((block) => block.grain === grain && block.start + blockMs(resolution) > from)
+          .map(({ start, values }) => ({ key, grain, start, values })),
+      )
+    if (!resolution.lasting || this.#file === null) return inMemory
+    const blockKey = ({ key, start }: StoredBlock): string => `${idOf(key)}\n${start}`
+    const blocks = new Map(
+      this.#file.read(connectionId, subject, grain, from).map((block) => [blockKey(block), block]),
+    )
+    for (const block of inMemory) {
+      const values = mergeValues(block.values, blocks.get(blockKey(block))?.values)
+      blocks.set(blockKey(block), { ...block, values })
+    }
+    return [...blocks.values()]
+  }
+
+  #evictOld(now: number): void {
+    // A written block is evicted once its period is over. Other blocks stay for another hour.
+    const isOld = ({ grain, start, isDirty }: OpenBlock): boolean => {
+      const resolution: Resolution | undefined = resolutions[grain]
+      if (resolution === undefined) return true
+      const end = start + blockMs(resolution)
+      return resolution.lasting && this.#file !== null && !isDirty ? end <= now : end + resolutions[0].keptMs <= now
+    }
+    for (const [connectionId, lines] of this.#clusters) {
+      for (const [id, { blocks }] of lines) {
+        const left = blocks.filter((block) => !isOld(block))
+        blocks.splice(0, blocks.length, ...left)
+        if (left.length === 0) lines.delete(id)
+      }
+      if (lines.size === 0) this.#clusters.delete(connectionId)
+    }
+  }
+}
+
+/** Adds a reading to the time-weighted mean of one slot. */
+function addToSlot(line: Series, grain: number, slot: number, ms: number, values: readonly number[]): void {
+  const resolution = resolutions[grain]
+  if (resolution === undefined) return
+  const { slotMs, slots } = resolution
+  const start = Math.floor((slot * slotMs) / blockMs(resolution)) * blockMs(resolution)
+  const at = slot - start / slotMs
+  const measured = measureCounts[line.key.kind]
+  let block = line.blocks.find((each) => each.grain === grain && each.start === start)
+  if (block === undefined) {
+    const empty = new Float32Array(measured * slots).fill(NaN)
+    block = { grain, start, values: empty, slot: -1, filledMs: 0, isDirty: false }
+    line.blocks.push(block)
+  }
+  if (block.slot !== at) {
+    block.slot = at
+    block.filledMs = 0
+  }
+  for (const [measure, value] of values.slice(0, measured).entries()) {
+    if (Number.isNaN(value)) continue
+    const index = measure * slots + at
+    const mean = block.values[index] ?? NaN
+    const isFirst = Number.isNaN(mean) || block.filledMs === 0
+    block.values[index] = isFirst ? value : mean + ((value - mean) * ms) / (block.filledMs + ms)
+  }
+  block.filledMs += ms
+  block.isDirty = true
+}
+
+/** Adds a block's values to the chart points they overlap, unless a finer resolution already covers those. */
+function accumulate(
+  { start, values, grain }: Block,
+  first: number,
+  stepMs: number,
+  { sums, counts }: { readonly sums: Float64Array; readonly counts: Uint16Array },
+  isCovered: readonly boolean[],
+): void {
+  const resolution = resolutions[grain]
+  if (resolution === undefined) return
+  const { slotMs, slots } = resolution
+  const count = isCovered.length
+  for (let slot = 0; slot < slots; slot++) {
+    const from = (start + slot * slotMs - first) / stepMs
+    const low = Math.max(0, Math.floor(from))
+    const high = Math.min(count, Math.max(Math.floor(from) + 1, from + slotMs / stepMs))
+    if (low >= high || isCovered.slice(low, high).includes(true)) continue
+    for (let measure = 0; measure < values.length / slots; measure++) {
+      const value = values[measure * slots + slot] ?? NaN
+      if (Number.isNaN(value)) continue
+      for (let index = measure * count + low; index < measure * count + high; index++) {
+        sums[index] = (sums[index] ?? 0) + value
+        counts[index] = (counts[index] ?? 0) + 1
+      }
+    }
+  }
+}

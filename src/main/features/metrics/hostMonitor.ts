@@ -1,0 +1,121 @@
+// Checks the nodes' hosts: clocks and certificates once an hour, and SSH and Docker if a node is not ready.
+import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { Semaphore } from '../../core/jobs/semaphore.ts'
+import { readMachine } from '../../core/nodeLinks/readMachine.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+
+interface HostCheck {
+  readonly checkedAt: number
+  readonly ready: boolean
+  readonly clockOffsetMs: number | null
+  readonly certificate: NodeMachine['certificate']
+  readonly ipvs: boolean | null
+  readonly lost: Pick<ResourcePressure, 'probeResult' | 'hasLeft'> | null
+}
+
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
+/** A lost node is checked more often, because its host may come back at any time. */
+const LOST_NODE_INTERVAL_MS = 60_000
+const CHECK_TIMEOUT_MS = 30_000
+/** Each check runs several commands on the host. */
+const MAX_PARALLEL_CHECKS = 4
+/** Smaller offsets cannot be distinguished from network latency. */
+const MAX_CLOCK_SKEW_MS = 5_000
+/** Nodes renew their certificate at 50% to 80% of its lifetime. */
+const RENEWAL_OVERDUE_RATIO = 0.85
+
+export class HostMonitor {
+  readonly #host: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  readonly #known = new Map<string, HostCheck>()
+  readonly #slots = new Semaphore(MAX_PARALLEL_CHECKS)
+
+  constructor(host: (nodeId: string, signal: AbortSignal) => Promise<Host>) {
+    this.#host = host
+  }
+
+  /** Returns the cached findings, and starts the due checks in the background. */
+  check(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): ResourcePressure[] {
+    const currentIds = new Set(nodes.map(({ id }) => id))
+    for (const id of this.#known.keys()) if (!currentIds.has(id)) this.#known.delete(id)
+    for (const { id, hostname, state } of nodes) {
+      const ready = state === 'ready'
+      const known = this.#known.get(id)
+      const isDue = known === undefined || now - known.checkedAt >= (ready ? HOUR_MS : LOST_NODE_INTERVAL_MS)
+      if (isDue || known.ready !== ready) void this.#checkHost(id, hostname, ready, now)
+    }
+    const medianOffsetMs = median([...this.#known.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []))
+    return [...this.#known].flatMap(([id, known]) => {
+      if (!known.ready)
+        return known.lost === null ? [] : [{ kind: 'lost', id, amount: 0, left: 0, ...known.lost }]
+      const mesh = known.ipvs === false ? [{ kind: 'noMesh', id, amount: 0, left: 0 } as const] : []
+      return [...checkClock(id, known, medianOffsetMs), ...checkCertificate(id, known, now), ...mesh]
+    })
+  }
+
+  async #checkHost(id: string, hostname: string, ready: boolean, checkedAt: number): Promise<void> {
+    const empty = { askedAt: checkedAt, ready, clockOffsetMs: null, certificate: null, ipvs: null, lost: null }
+    const before = this.#known.get(id)
+    this.#known.set(id, before?.ready === ready ? { ...before, checkedAt } : empty)
+    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
+    const release = await this.#slots.acquire(signal).catch(() => null)
+    if (release === null) return
+    try {
+      const host = await this.#host(id, signal)
+      // Demo nodes have fictitious addresses.
+      if (host.simulated !== undefined) return
+      const found = ready ? await readMachine(host, signal) : { lost: await probeLostNode(host, signal) }
+      if (this.#known.has(id)) this.#known.set(id, { ...empty, ...found })
+    } catch (error) {
+      if (!ready && this.#known.has(id)) this.#known.set(id, { ...empty, lost: describeProbeError(error, hostname) })
+    } finally {
+      release()
+    }
+  }
+}
+
+function checkClock(id: string, { clockOffsetMs }: HostCheck, medianOffsetMs: number): ResourcePressure[] {
+  const off = (clockOffsetMs ?? medianOffsetMs) - medianOffsetMs
+  return Math.abs(off) < MAX_CLOCK_SKEW_MS ? [] : [{ kind: 'clockApart', id, amount: Math.round(off / 1000), left: 0 }]
+}
+
+function checkCertificate(id: string, { certificate }: HostCheck, now: number): ResourcePressure[] {
+  if (certificate === null) return []
+  const [from, until] = [Date.parse(certificate.from), Date.parse(certificate.until)]
+  if (now < from + (until - from) * RENEWAL_OVERDUE_RATIO) return []
+  return [{ kind: 'certificateEnds', id, amount: Math.floor((until - now) / DAY_MS), left: 0 }]
+}
+
+/** Nodes are compared with the median, because this computer's clock may be the wrong one. */
+function median(values: readonly number[]): number {
+  return values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)] ?? 0
+}
+
+async function probeLostNode(host: Host, signal: AbortSignal): Promise<HostCheck['lost']> {
+  try {
+    await host.engine(signal)
+    return { probeResult: 'SSH and Docker are responding, but the node has dropped out of the swarm' }
+  } catch (error) {
+    return describeProbeError(error)
+  }
+}
+
+function describeProbeError(thrown: unknown, hostname = ''): HostCheck['lost'] {
+  const { code, details } = toAppError(thrown, 'Reaching the node')
+  if (code === 'nodeLink.otherMachine') {
+    const isFree = details?.['nodeId'] === ''
+    return {
+      probeResult: isFree
+        ? 'its host is running, but has left the swarm'
+        : 'its address now belongs to a different node',
+      hasLeft: isFree && details['name'] === hostname,
+    }
+  }
+  if (code.startsWith('docker.')) return { probeResult: 'SSH is responding, but Docker is not running' }
+  if (['ssh.unreachable', 'ssh.jumpFailed', 'timeout', 'link.lost'].includes(code))
+    return { probeResult: 'SSH is not responding either' }
+  return { probeResult: 'Swarmdeck cannot log in to check whether its host is running' }
+}

@@ -1,0 +1,93 @@
+// Collects one node's metrics. Opens the reader on demand, and reopens it with a backoff after a failure.
+import type { AppError } from '../../../shared/errors.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import type { ReadingPair } from './nodeMetrics.ts'
+import type { TaskContainer, Reader } from './reader.ts'
+import { NodeTaskMetrics } from './taskMetrics.ts'
+
+/** Doubles with each consecutive failure. */
+const BASE_BACKOFF_MS = 4_000
+const MAX_BACKOFF_MS = 60_000
+/** Rates over a shorter interval are too noisy. */
+const MIN_INTERVAL_MS = 900
+const READ_TIMEOUT_MS = 60_000
+/** Connecting may require logins on several jump hosts. */
+const OPEN_TIMEOUT_MS = 60_000
+
+export class NodeCollector {
+  readonly #nodeId: string
+  readonly #open: (signal: AbortSignal) => Promise<Reader>
+  #reader: Reader | null = null
+  #span: ReadingPair | null = null
+  #tasks: NodeTaskMetrics | null = null
+  #error: AppError | null = null
+  #failures = 0
+  #retryAt = 0
+  #readAt = -Infinity
+  #busy = false
+
+  constructor(nodeId: string, open: (signal: AbortSignal) => Promise<Reader>) {
+    this.#nodeId = nodeId
+    this.#open = open
+  }
+
+  /** The last two readings. They are kept while the node cannot be read. */
+  get span(): ReadingPair | null {
+    return this.#span
+  }
+
+  /** Null while the node cannot be read, because its containers may have changed. */
+  get tasks(): NodeTaskMetrics | null {
+    return this.#tasks
+  }
+
+  get error(): AppError | null {
+    return this.#error
+  }
+
+  /** Why some of the node's metrics are missing. */
+  get partialError(): AppError | null {
+    return this.#span?.now.partialError ?? null
+  }
+
+  /** Rates need two readings. */
+  get hasRates(): boolean {
+    return this.#span !== null && this.#span.before !== null
+  }
+
+  /** Reads once, unless a read is in progress or it is too soon. Never rejects. */
+  async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<void> {
+    const isTooSoon = performance.now() < Math.max(this.#retryAt, this.#readAt + MIN_INTERVAL_MS)
+    if (this.#busy || isTooSoon) return
+    this.#busy = true
+    try {
+      this.#reader ??= await this.#open(AbortSignal.any([signal, AbortSignal.timeout(OPEN_TIMEOUT_MS)]))
+      const { tasks, ...reading } = await this.#reader.read(
+        containers,
+        AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)]),
+      )
+      const last = this.#span?.now ?? null
+      if (reading.at === last?.at) return
+      this.#span = { before: this.#error === null ? last : null, now: reading }
+      this.#tasks = (this.#tasks ?? new NodeTaskMetrics(this.#nodeId)).update(tasks)
+      this.#readAt = performance.now()
+      this.#error = null
+      this.#failures = 0
+    } catch (error) {
+      this.release()
+      if (signal.aborted) return
+      this.#tasks = null
+      this.#error = toAppError(error, 'Reading the node metrics')
+      this.#retryAt = performance.now() + Math.min(BASE_BACKOFF_MS * 2 ** this.#failures, MAX_BACKOFF_MS)
+      this.#failures += 1
+    } finally {
+      this.#busy = false
+    }
+  }
+
+  /** Stops the script on the node. The next read starts it again. */
+  release(): void {
+    this.#reader?.close()
+    this.#reader = null
+  }
+}

@@ -1,0 +1,103 @@
+// Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
+import type { TaskMetrics } from '../../../shared/model/metrics.ts'
+import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import type { MetricsSnapshot } from './clusterCollector.ts'
+
+interface Rule {
+  /** In percent. */
+  readonly raiseAt: number
+  /** Lower than `raiseAt`, to prevent flapping. */
+  readonly clearBelow: number
+  readonly minDurationMs: number
+}
+const MINUTE_MS = 60_000
+const rules: Record<
+  Extract<ResourcePressure['kind'], 'diskFull' | 'memoryFull' | 'memoryNearLimit' | 'throttled'>,
+  Rule
+> = {
+  diskFull: { raiseAt: 90, clearBelow: 88, minDurationMs: 0 },
+  memoryFull: { raiseAt: 95, clearBelow: 92, minDurationMs: 2 * MINUTE_MS },
+  memoryNearLimit: { raiseAt: 95, clearBelow: 90, minDurationMs: 2 * MINUTE_MS },
+  throttled: { raiseAt: 25, clearBelow: 15, minDurationMs: 5 * MINUTE_MS },
+}
+/** An OOM kill is instantaneous, so it stays reported for this long. */
+export const OOM_REPORT_MS = 15 * MINUTE_MS
+
+export class PressureMonitor {
+  /** When each condition started, by kind and id. */
+  readonly #since = new Map<string, number>()
+  /** OOM kill counts by task id. Tasks without kills are omitted. */
+  #kills: ReadonlyMap<string, number> = new Map()
+  /** Nodes whose tasks were read before. */
+  #known: ReadonlySet<string> = new Set()
+  #killed: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
+
+  /** Returns the conditions that have lasted long enough. */
+  update({ at, nodes, tasks }: Pick<MetricsSnapshot, 'at' | 'nodes' | 'tasks'>): ResourcePressure[] {
+    const now = Date.parse(at)
+    const found: ResourcePressure[] = []
+    const seen = new Set<string>()
+    const check = (kind: keyof typeof rules, id: string, amount: number, left = 0): void => {
+      const key = `${kind} ${id}`
+      const { raiseAt, clearBelow, minDurationMs } = rules[kind]
+      if (amount < (this.#since.has(key) ? clearBelow : raiseAt)) return
+      seen.add(key)
+      const since = this.#since.get(key) ?? now
+      this.#since.set(key, since)
+      if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left })
+    }
+    for (const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } of nodes) {
+      check('diskFull', nodeId, percentUsed(diskUsed, diskTotal), left(diskUsed, diskTotal))
+      check('memoryFull', nodeId, percentUsed(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))
+    }
+    const worst = { memoryNearLimit: new Map<string, number>(), throttled: new Map<string, number>() }
+    const trackMax = (kind: keyof typeof worst, id: string, amount: number): void => {
+      // Most tasks are far below the threshold.
+      if (amount < rules[kind].clearBelow) return
+      worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
+    }
+    const killed: TaskMetrics[] = []
+    const read = new Set<string>()
+    for (const task of tasks) {
+      const { serviceId, memoryUsed, memoryLimit, throttledPercent } = task
+      read.add(task.nodeId)
+      if ((task.oomKills ?? 0) > 0) killed.push(task)
+      trackMax('memoryNearLimit', serviceId, percentUsed(memoryUsed, memoryLimit))
+      trackMax('throttled', serviceId, throttledPercent ?? 0)
+    }
+    for (const kind of ['memoryNearLimit', 'throttled'] as const)
+      for (const [serviceId, amount] of worst[kind]) check(kind, serviceId, amount)
+    for (const key of this.#since.keys()) if (!seen.has(key)) this.#since.delete(key)
+    return [...found, ...this.#killsOf(killed, read, now)]
+  }
+
+  /** For a kill of a task's main process, whose counter disappears with the container. @param at milliseconds */
+  recordOomKill(serviceId: string, at: number): void {
+    this.#killed.push({ serviceId, at, count: 1 })
+  }
+
+  /** @param tasks the tasks with OOM kills @param read nodes whose tasks were read */
+  #killsOf(tasks: readonly TaskMetrics[], read: ReadonlySet<string>, now: number): ResourcePressure[] {
+    const kills = new Map<string, number>()
+    for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
+      if (oomKills === null) continue
+      kills.set(taskId, oomKills)
+      const count = oomKills - (this.#kills.get(taskId) ?? 0)
+      // Kills in a node's first reading may have happened long ago.
+      if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
+    }
+    this.#kills = kills
+    this.#known = read
+    this.#killed = this.#killed.filter((kill) => now - kill.at < OOM_REPORT_MS)
+    return [...Map.groupBy(this.#killed, (kill) => kill.serviceId)].map(([id, kills]) => ({
+      kind: 'outOfMemory' as const,
+      id,
+      amount: kills.reduce((sum, { count }) => sum + count, 0),
+      left: 0,
+    }))
+  }
+}
+
+const percentUsed = (used: number | null, total: number | null): number =>
+  used === null || !total ? 0 : (100 * used) / total
+const left = (used: number | null, total: number | null): number => Math.max(0, (total ?? 0) - (used ?? 0))

@@ -1,0 +1,163 @@
+// The metrics of one node's tasks, and their totals by service. They are stored in typed arrays, with NaN for
+// unknown values, because 100,000 tasks would take 150 MB as objects.
+import type { ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
+import type { TaskCounters } from './counters.ts'
+import { bytesPerSecond, percent, perSecond, rounded } from './nodeMetrics.ts'
+
+/** Column offsets: the summable metrics, then the other metrics, then raw counters for the next reading. */
+const column = {
+  cpuPercent: 0,
+  throttledPercent: 1,
+  memoryUsed: 2,
+  memoryLimit: 3,
+  diskRead: 4,
+  diskWrite: 5,
+  networkIn: 6,
+  networkOut: 7,
+  oomKills: 8,
+  clock: 9,
+  cpuSeconds: 10,
+  throttledPeriods: 11,
+  periods: 12,
+  bytesRead: 13,
+  bytesWritten: 14,
+  bytesReceived: 15,
+  bytesSent: 16,
+} as const
+const ROW_WIDTH = Object.keys(column).length
+const SUMMED_COLUMNS = column.oomKills
+const GROW_BY_ROWS = 16
+
+const nanToNull = (value = NaN): number | null => (Number.isNaN(value) ? null : value)
+
+export class NodeTaskMetrics implements Iterable<TaskMetrics> {
+  readonly nodeId: string
+  #taskIds: string[] = []
+  #serviceIds: string[] = []
+  #rows = new Float64Array()
+
+  constructor(nodeId: string) {
+    this.nodeId = nodeId
+  }
+
+  /** Replaces the previous reading. The first reading has gauges but no rates. */
+  update(tasks: Iterable<TaskCounters>): this {
+    const before = { taskIds: this.#taskIds, rows: this.#rows.slice() }
+    this.#taskIds = []
+    this.#serviceIds = []
+    let row = -1
+    let earlier = -1
+    const previous = (at: number): number | null => (earlier < 0 ? null : nanToNull(before.rows[earlier * ROW_WIDTH + at]))
+    const put = (at: number, value: number | null = null): void => {
+      this.#rows[row * ROW_WIDTH + at] = value ?? NaN
+    }
+    const putBytes = (rate: number, counter: number, bytes: number | null, seconds: number): void => {
+      put(rate, bytesPerSecond(previous(counter), bytes, seconds))
+      put(counter, bytes)
+    }
+    for (const task of tasks) {
+      row += 1
+      if (row * ROW_WIDTH === this.#rows.length) this.#grow()
+      // Tasks usually arrive in the same order as last time.
+      earlier =
+        before.taskIds[earlier + 1] === task.taskId ? earlier + 1 : before.taskIds.indexOf(task.taskId)
+      this.#taskIds.push(task.taskId)
+      this.#serviceIds.push(task.serviceId)
+      const seconds = task.clock - (previous(column.clock) ?? task.clock)
+      const cores = perSecond(previous(column.cpuSeconds), task.cpuSeconds, seconds)
+      const used = previous(column.throttledPeriods)
+      const of = previous(column.periods)
+      put(column.cpuPercent, cores === null ? null : rounded(cores * 100))
+      put(column.throttledPercent, percent(used === null || of === null ? null : { used, of }, task.throttled))
+      put(column.memoryUsed, task.memoryUsed)
+      put(column.memoryLimit, task.memoryLimit)
+      put(column.oomKills, task.oomKills)
+      put(column.clock, task.clock)
+      put(column.cpuSeconds, task.cpuSeconds)
+      put(column.throttledPeriods, task.throttled?.used)
+      put(column.periods, task.throttled?.of)
+      putBytes(column.diskRead, column.bytesRead, task.diskRead, seconds)
+      putBytes(column.diskWrite, column.bytesWritten, task.diskWritten, seconds)
+      putBytes(column.networkIn, column.bytesReceived, task.networkReceived, seconds)
+      putBytes(column.networkOut, column.bytesSent, task.networkSent, seconds)
+    }
+    return this
+  }
+
+  *[Symbol.iterator](): Iterator<TaskMetrics> {
+    for (let row = 0; row < this.#taskIds.length; row++) yield this.#toMetrics(row)
+  }
+
+  ofService(serviceId: string): TaskMetrics[] {
+    if (!this.#serviceIds.includes(serviceId)) return []
+    return this.#serviceIds.flatMap((each, row) => (each === serviceId ? this.#toMetrics(row) : []))
+  }
+
+  /** @param running running task counts by service id. Tasks of other services are ignored. */
+  static byService(nodes: readonly NodeTaskMetrics[], running: ReadonlyMap<string, number>): ServiceMetrics[] {
+    const indexes = new Map([...running.keys()].map((id, at) => [id, at]))
+    const measured = new Uint32Array(running.size)
+    const sums = new Float64Array(running.size * SUMMED_COLUMNS)
+    /** How many tasks are in each sum. */
+    const counts = new Uint32Array(running.size * SUMMED_COLUMNS)
+    for (const node of nodes)
+      for (let row = 0; row < node.#serviceIds.length; row++) {
+        const service = indexes.get(node.#serviceIds[row] ?? '')
+        if (service === undefined) continue
+        measured[service] = (measured[service] ?? 0) + 1
+        for (let at = 0, sum = service * SUMMED_COLUMNS; at < SUMMED_COLUMNS; at++, sum++) {
+          const value = node.#rows[row * ROW_WIDTH + at] ?? NaN
+          if (Number.isNaN(value)) continue
+          sums[sum] = (sums[sum] ?? 0) + value
+          counts[sum] = (counts[sum] ?? 0) + 1
+        }
+      }
+    return [...running].map(([serviceId, count], service) => {
+      const tasks = measured[service] ?? 0
+      const countOf = (at: number): number => counts[service * SUMMED_COLUMNS + at] ?? 0
+      const total = (at: number, divisor = 1): number | null =>
+        countOf(at) === 0 ? null : rounded((sums[service * SUMMED_COLUMNS + at] ?? 0) / divisor)
+      return {
+        serviceId,
+        cpuPercent: total(column.cpuPercent),
+        throttledPercent: total(column.throttledPercent, countOf(column.throttledPercent)),
+        memoryUsed: total(column.memoryUsed),
+        // One task without a limit leaves the service without one.
+        memoryLimit: countOf(column.memoryLimit) < tasks ? null : total(column.memoryLimit),
+        diskRead: total(column.diskRead),
+        diskWrite: total(column.diskWrite),
+        networkIn: total(column.networkIn),
+        networkOut: total(column.networkOut),
+        measured: tasks,
+        running: Math.max(count, tasks),
+      }
+    })
+  }
+
+  #grow(): void {
+    const rows = new Float64Array(this.#rows.length + GROW_BY_ROWS * ROW_WIDTH)
+    rows.set(this.#rows)
+    this.#rows = rows
+  }
+
+  #at(row: number, at: number): number | null {
+    return nanToNull(this.#rows[row * ROW_WIDTH + at])
+  }
+
+  #toMetrics(row: number): TaskMetrics {
+    return {
+      taskId: this.#taskIds[row] ?? '',
+      serviceId: this.#serviceIds[row] ?? '',
+      nodeId: this.nodeId,
+      cpuPercent: this.#at(row, column.cpuPercent),
+      throttledPercent: this.#at(row, column.throttledPercent),
+      memoryUsed: this.#at(row, column.memoryUsed),
+      memoryLimit: this.#at(row, column.memoryLimit),
+      diskRead: this.#at(row, column.diskRead),
+      diskWrite: this.#at(row, column.diskWrite),
+      networkIn: this.#at(row, column.networkIn),
+      networkOut: this.#at(row, column.networkOut),
+      oomKills: this.#at(row, column.oomKills),
+    }
+  }
+}

@@ -1,0 +1,187 @@
+// Uses the drain plan to predict how a node failure affects each service and the quorum, and suggests fixes.
+import type { Action } from '../../../shared/actions/index.ts'
+import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
+import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { FailureCause } from '../../../shared/model/failure.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { hostPortsOf, findPlacementFailure, type Obstacle, type PlacementFailure } from '../../../shared/swarm/placement.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { DrainContext, PlacementIndex, ServiceMove } from './drainPlan.ts'
+import { quorumOf, faultToleranceOf } from './quorum.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
+
+export type FailureAnalysisState = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>
+
+export const nameOf = ({ hostname, id }: SwarmNode): string => (hostname === '' ? id.slice(0, 12) : hostname)
+export const toNodeRef = (node: SwarmNode) => ({ id: node.id, name: nameOf(node) })
+
+/** Whether losing this node would break the quorum. False if the quorum is already lost. */
+export function breaksQuorum(nodes: FailureAnalysisState['nodes'], { manager, state }: SwarmNode): boolean {
+  return manager?.reachability === 'reachable' && state === 'ready' && faultToleranceOf(quorumOf(nodes.values())) === 0
+}
+
+export const acceptsTasks = ({ state, availability }: SwarmNode): boolean =>
+  state === 'ready' && availability === 'active'
+
+export interface ServiceImpact {
+  readonly move: ServiceMove
+  /** `fewer`: keeps running with fewer replicas. `moves`: other nodes take over the tasks. */
+  readonly outcome: 'down' | 'interrupted' | 'fewer' | 'moves'
+  readonly remaining: number
+}
+
+/** Returns null for jobs, whose tasks are not replicas. A global service loses only this node's task. */
+export function impactOf(move: ServiceMove, node: SwarmNode, placement: PlacementIndex, quorumLost: boolean): ServiceImpact | null {
+  const { service, tasks, fate, runsOnlyHere } = move
+  if (fate === 'finishes') return null
+  const placed = quorumLost ? 0 : move.placed
+  const remaining = Math.max(0, service.running - tasks) + placed
+  const wasRunning = placement.runsOn.get(service.id)?.has(node.id) === true
+  if (runsOnlyHere && wasRunning) return { move, outcome: placed === 0 ? 'down' : 'interrupted', remaining }
+  const isReduced = placed < tasks && service.mode.kind !== 'global'
+  return { move, outcome: isReduced ? 'fewer' : 'moves', remaining }
+}
+
+const obstacleKinds: Readonly<Partial<Record<Obstacle, FailureCause['kind']>>> = {
+  platform: 'image',
+  plugin: 'plugin',
+  hostPort: 'hostPort',
+  full: 'maxPerNode',
+  resources: 'room',
+}
+const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
+  platform: 'Build the image for the other nodes’ architectures too.',
+  plugin: 'Install the plugin on a second node.',
+  hostPort: 'Free the port on a second node, or publish it in ingress mode.',
+  full: 'Increase its maximum replicas per node, or add a node.',
+  resources: 'Free capacity on another node, lower its reservation, or add a node.',
+}
+
+/** Explains why no other node can run the service's tasks. */
+export function placementCauses(
+  { service }: ServiceMove,
+  node: SwarmNode,
+  refused: readonly PlacementFailure[],
+): FailureCause[] {
+  const available = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
+  if (available.length === 0) {
+    const remedy = 'Add a node, or activate one that is drained or paused.'
+    return [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }]
+  }
+  if (available.every(({ obstacle }) => obstacle === 'constraints')) {
+    const unmet = service.constraints.filter(
+      (constraint) => !available.some((each) => meetsConstraints(each.node, [constraint])),
+    )
+    const blocking = unmet.length === 0 ? service.constraints : unmet
+    // App deploys set this label. Adding it manually to a node without the image would only make tasks fail.
+    if (blocking.some((each) => each.startsWith(`node.labels.${imageLabelPrefix}`))) {
+      const remedy =
+        'Connect another node on the Nodes page, then deploy the app again to copy the image to it.'
+      return [{ kind: 'constraint', text: `Only ${nameOf(node)} has its image.`, remedy, action: null }]
+    }
+    const text = `Only ${nameOf(node)} meets ${formatList(blocking)}.`
+    return [{ kind: 'constraint', text, remedy: constraintRemedy(blocking), action: null }]
+  }
+  const kinds = Map.groupBy(
+    available.filter(({ obstacle }) => obstacle !== 'constraints'),
+    ({ obstacle }) => obstacle,
+  )
+  return [...kinds].map(([obstacle, all]) => {
+    const clauses =
+      all.length > 2
+        ? [...all.slice(0, 1).map(({ why }) => why), 'the other nodes are also unsuitable']
+        : all.map(({ why }) => why)
+    return {
+      kind: obstacleKinds[obstacle] ?? 'room',
+      text: `${capitalize(clauses.join('; '))}.`,
+      remedy: obstacleRemedies[obstacle] ?? 'Add a node.',
+      action: null,
+    }
+  })
+}
+
+function constraintRemedy(constraints: readonly string[]): string {
+  const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
+  if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
+    return 'Constrain it to a label that several nodes have, instead of one node.'
+  if (constraints.some((each) => /^node\.role\s*==\s*manager/i.test(each.trim())))
+    return 'Promote a second node to manager, or drop the constraint.'
+  if (labels.length === constraints.length)
+    return `Add the label ${formatList(labels.map((each) => constraintLabel(each).replace(' = ', '=')))} to a second node.`
+  return 'Make a second node meet the constraint, or drop it.'
+}
+
+/** Lists everything that ties a service to this node, each with a fix. */
+export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext): FailureCause[] {
+  const { service, fate, tasks } = move
+  const { node } = context
+  const host = nameOf(node)
+  const { localVolumes, hostPaths, written } = service.data
+  const causes: FailureCause[] = []
+  const addCause = (
+    kind: FailureCause['kind'],
+    text: string,
+    remedy: string,
+    action: FailureCause['action'] = null,
+  ) => causes.push({ kind, text, remedy, action })
+  const localData = [...localVolumes, ...hostPaths.filter((path) => !localVolumes.includes(path))]
+  if (localData.length > 0) {
+    addCause(
+      'volume',
+      `Its data in ${formatList(localData)} is on ${host} only.`,
+      'Store this data on a share that other nodes can access, or have the application replicate it.',
+    )
+  }
+  if (service.restart === 'none' && service.mode.kind === 'replicated') {
+    const text = 'Its restart condition is none, so Docker does not restart it.'
+    addCause('restart', text, 'Set its restart condition to any.')
+  } else if (outcome === 'down') {
+    const refused =
+      fate === 'ends'
+        ? [...context.nodes.values()].flatMap((each) => (each === node ? [] : (findPlacementFailure(each, service) ?? [])))
+        : move.refused
+    causes.push(...placementCauses(move, node, refused))
+  }
+  const ports = hostPortsOf(service)
+  if (ports.length > 0 && outcome !== 'fewer' && !causes.some(({ kind }) => kind === 'hostPort')) {
+    addCause(
+      'hostPort',
+      `It publishes ${formatList(ports)} in host mode, so only on ${host}.`,
+      `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode, so that every node accepts requests.`,
+    )
+  }
+  if (service.mode.kind !== 'replicated' || localData.length > 0 || outcome === 'fewer') return causes
+  const { replicas } = service.mode
+  if (replicas === 1) {
+    const canScale = outcome === 'interrupted' && written.length === 0 && ports.length === 0
+    const scale = { kind: 'service.scale', service: service.name, replicas: 2, from: 1 } as const
+    addCause(
+      'oneReplica',
+      'It runs one replica.',
+      written.length === 0
+        ? 'Run 2 replicas.'
+        : `Run 2 replicas if both can safely write to ${formatList(written)}.`,
+      canScale ? { label: 'Scale to 2…', action: scale } : null,
+    )
+  } else if (outcome === 'interrupted' && tasks > 1) {
+    const action: Action = { kind: 'cluster.rebalance', services: [service.name] }
+    const text = `All ${tasks} replicas are on ${host}.`
+    addCause('sameNode', text, 'Rebalance it to spread its replicas across nodes.', {
+      label: 'Rebalance…',
+      action,
+    })
+  }
+  return causes
+}
+
+export function managersRemedy(nodes: FailureAnalysisState['nodes']): string {
+  const all = [...nodes.values()].filter(({ manager }) => manager !== null)
+  const unavailable = all.filter(({ manager, state }) => manager?.reachability !== 'reachable' || state !== 'ready')
+  if (all.length > 2 && unavailable.length > 0) return `Bring ${formatList(unavailable.map(nameOf))} back.`
+  const missing = 3 - all.length
+  const hasEnoughNodes = nodes.size >= 3
+  return hasEnoughNodes
+    ? `Promote ${pluralize(missing, 'worker')} to manager. With 3 managers, the swarm tolerates one failure.`
+    : 'Use 3 managers, so that the swarm tolerates one failure.'
+}

@@ -1,0 +1,51 @@
+// Follows several services until all have converged or one fails.
+import { followService } from '../../core/actions/followService.ts'
+import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+
+/** Stops waiting for a service if someone else changes or removes it. */
+export function followServices(services: ReadonlyArray<{ readonly id: string; readonly name: string }>): Follower {
+  const pending = new Map(services.map((each) => [each, followService(each.id, false)]))
+  const converged: string[] = []
+  return {
+    resume: () => {
+      for (const follower of pending.values()) follower.resume()
+    },
+    poll: async (engine, nodes, signal) => {
+      const log: string[] = []
+      const waiting: string[] = []
+      const total = services.length
+      for (const [service, follower] of pending) {
+        const status = await follower.poll(engine, nodes, signal)
+        log.push(...status.log.map((line) => `${service.name}: ${line}`))
+        if (status.state === 'running') {
+          waiting.push(`${service.name}: ${status.detail}`)
+          continue
+        }
+        pending.delete(service)
+        if (status.state === 'converged') converged.push(service.name)
+        else if (status.state !== 'superseded') {
+          return { ...status, log, progress: progress(), detail: `${service.name}: ${status.detail}` }
+        }
+      }
+      // Each service has its own deadline.
+      if (waiting.length > 0)
+        return {
+          state: 'running',
+          progress: progress(),
+          detail: formatList(waiting, 2),
+          log,
+          timeoutMs: Infinity,
+        }
+      const detail =
+        converged.length === 0
+          ? 'Nothing is left to wait for'
+          : `${formatList(converged)} ${converged.length === 1 ? 'is' : 'are'} running`
+      return { state: 'converged', progress: progress(), detail, log }
+
+      function progress(): NonNullable<FollowStatus['progress']> {
+        return { done: total - pending.size, total }
+      }
+    },
+  }
+}

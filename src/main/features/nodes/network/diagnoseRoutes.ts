@@ -1,0 +1,72 @@
+// Probes routes between nodes, then retries the failed ones while watching which firewall rule drops packets.
+import { explainLosses, type PacketLossCause, type RouteEndpoint, type FailedRoute } from './explainPacketLoss.ts'
+import { readRules } from './firewall/readRules.ts'
+import type { StartedProbers } from './startProbers.ts'
+import { probeRoutes, type ProbeResult, type NetworkRoute } from './probeRoutes.ts'
+
+/** Receivers are read first, because a node that receives nothing is most likely blocking the traffic itself. */
+const MAX_FIREWALLS_READ = 12
+
+export interface RouteDiagnosis<R> {
+  readonly results: ReadonlyMap<R, ProbeResult>
+  /** Contains only broken routes. */
+  readonly causes: ReadonlyMap<R, PacketLossCause>
+}
+
+/** Throws only the signal's reason. */
+export async function diagnoseRoutes<R extends NetworkRoute>(
+  { probers, hosts }: StartedProbers,
+  routes: readonly R[],
+  options: {
+    readonly endpoints: readonly RouteEndpoint[]
+    readonly packetCount: (route: R) => number
+    readonly isBroken: (results: ProbeResult) => boolean
+  },
+  signal: AbortSignal,
+): Promise<RouteDiagnosis<R>> {
+  const results = await probeRoutes(probers, routes, options.packetCount, signal)
+  const isBroken = (route: R): boolean => {
+    const result = results.get(route)
+    return result !== undefined && options.isBroken(result)
+  }
+  const lost = routes.filter(isBroken)
+  if (lost.length === 0) return { results, causes: new Map() }
+  const endpoints = new Map(options.endpoints.map((endpoint) => [endpoint.id, endpoint]))
+  const suspects = [...new Set([...lost.map(({ to }) => to), ...lost.map(({ from }) => from)])].slice(
+    0,
+    MAX_FIREWALLS_READ,
+  )
+  const readAllRules = () =>
+    Promise.all(
+      suspects.map(async (id) => {
+        const host = hosts.get(id)
+        return host === undefined ? null : readRules(host, endpoints.get(id)?.address ?? '', signal)
+      }),
+    )
+  const before = await readAllRules()
+  for (const [route, result] of await probeRoutes(probers, lost, options.packetCount, signal, true)) results.set(route, result)
+  const after = await readAllRules()
+  const rules = new Map(
+    suspects.map((id, index) => {
+      const [oldRules, newRules] = [before[index] ?? null, after[index] ?? null]
+      return [id, oldRules === null || newRules === null ? null : { before: oldRules, after: newRules }]
+    }),
+  )
+  const keyOf = (from: string, to: string, { port, proto }: NetworkRoute): string => `${from} ${to} ${port}/${proto}`
+  const open = new Set(
+    [...results].flatMap(([route, { state }]) => (state === 'open' ? [keyOf(route.from, route.to, route)] : [])),
+  )
+  const stillBroken = lost.filter(isBroken).flatMap((route): (FailedRoute & { readonly way: R })[] => {
+    const [from, to] = [endpoints.get(route.from), endpoints.get(route.to)]
+    const result = results.get(route)
+    if (from === undefined || to === undefined || result === undefined) return []
+    const { proto, port } = route
+    const worksBack = open.has(keyOf(route.to, route.from, route))
+    return [{ way: route, from, to, proto, port, sent: result.sent, isRefused: result.state !== 'lost', reverseWorks: worksBack }]
+  })
+  const causes = explainLosses(stillBroken, rules)
+  return {
+    results,
+    causes: new Map(stillBroken.flatMap(({ way: route }, index) => (causes[index] ? [[route, causes[index]]] : []))),
+  }
+}

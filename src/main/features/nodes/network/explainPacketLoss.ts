@@ -1,0 +1,115 @@
+// Explains why packets are lost on a route: which rule drops them and how to fix it, or what else to check.
+import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import { buildFirewallFixes, type BlockedRoute } from './firewall/firewallFixes.ts'
+import type { RuleLocation, FirewallRules } from './firewall/readRules.ts'
+import { findDropRule } from './firewall/findDropRule.ts'
+
+export interface RouteEndpoint {
+  readonly id: string
+  readonly name: string
+  readonly address: string
+}
+
+export interface FailedRoute {
+  readonly from: RouteEndpoint
+  readonly to: RouteEndpoint
+  readonly proto: 'tcp' | 'udp'
+  readonly port: number
+  /** Packets or connection attempts sent between the two rule snapshots. */
+  readonly sent: number
+  /** The connection was actively refused, as opposed to timing out. */
+  readonly isRefused: boolean
+  readonly reverseWorks: boolean
+}
+
+export interface PacketLossCause {
+  readonly reason: string
+  /** In the firewall's own syntax. Empty if no rule was found. */
+  readonly rule: string
+  /** For example `node3, table inet filter, chain input`. */
+  readonly place: string
+  /** The fix for this port, followed by the fix for all blocked ports on the node. */
+  readonly remedies: readonly Remedy[]
+}
+
+/** Firewall rules before and after the packets were sent, by node id. Null if they could not be read. */
+export type RuleSnapshots = ReadonlyMap<string, { readonly before: FirewallRules; readonly after: FirewallRules } | null>
+
+/** Returns one cause per route, in the same order. */
+export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots): PacketLossCause[] {
+  const blocked = lost.map((route) => findBlockingRule(route, rules))
+  const remedies = buildFirewallFixes(blocked.filter((each) => each !== null))
+  return lost.map((route, index) => {
+    const found = blocked[index] ?? null
+    return {
+      reason: reasonOf(route, found, rules),
+      rule: found?.drop.rule ?? '',
+      place: found === null ? '' : formatRuleLocation(found.at.name, found.drop.place),
+      remedies: found === null ? [] : (remedies.get(found) ?? []),
+    }
+  })
+}
+
+/** Prefers the target's inbound rules, the most common cause, over the sender's outbound rules. */
+function findBlockingRule({ from, to, proto, port, sent }: FailedRoute, rules: RuleSnapshots): BlockedRoute | null {
+  const found = (['in', 'out'] as const).flatMap((direction): BlockedRoute[] => {
+    const [at, peer] = direction === 'in' ? [to, from.address] : [from, to.address]
+    const snapshots = rules.get(at.id) ?? null
+    if (snapshots === null) return []
+    const drop = findDropRule(snapshots.before, snapshots.after, { port, peer, count: sent, direction })
+    return drop === null ? [] : [{ at, peer, direction, proto, port, drop, rules: snapshots.after }]
+  })
+  return found.find(({ drop }) => drop.isConfirmed) ?? found[0] ?? null
+}
+
+export const toolNames: Readonly<Record<RuleLocation['tool'], string>> = {
+  ufw: 'ufw',
+  firewalld: 'firewalld',
+  nft: 'nftables',
+  iptables: 'iptables',
+  ip6tables: 'ip6tables',
+  'iptables-legacy': 'iptables',
+  'ip6tables-legacy': 'ip6tables',
+}
+
+const formatRuleLocation = (name: string, location: RuleLocation): string => {
+  if (location.tool === 'ufw') return `${name}, managed by ufw`
+  if (location.tool === 'firewalld') return `${name}, firewalld zone ${location.zone}`
+  const family = location.tool === 'nft' ? `${location.family} ` : ''
+  return `${name}, table ${family}${location.table}, chain ${location.chain}`
+}
+
+/** The cause must be the first sentence, because cluster health shows only that one. */
+function reasonOf(route: FailedRoute, found: BlockedRoute | null, rules: RuleSnapshots): string {
+  const { from, to, proto, port, sent, isRefused, reverseWorks } = route
+  const label = `${proto.toUpperCase()} ${port}`
+  const symptom =
+    proto === 'udp'
+      ? `${sent} packets were sent from ${from.name}, but none arrived.`
+      : isRefused
+        ? `${to.name} refused the connection from ${from.name}.`
+        : `${to.name} did not respond to ${from.name}.`
+  const reverseNote = reverseWorks ? ' The opposite direction works.' : ''
+  return `${causeOf(route, found, rules, label)} ${symptom}${reverseNote}`
+}
+
+function causeOf(
+  { from, to, isRefused }: FailedRoute,
+  found: BlockedRoute | null,
+  rules: RuleSnapshots,
+  label: string,
+): string {
+  if (found !== null) {
+    const { at, drop } = found
+    const tool = toolNames[drop.place.tool]
+    if (drop.isConfirmed) return `A firewall rule (${tool}) on ${at.name} drops ${label}.`
+    return drop.rule === ''
+      ? `${tool} on ${at.name} probably drops ${label}, but its rules have no packet counters to confirm this.`
+      : `A firewall rule (${tool}) on ${at.name} probably drops ${label}.`
+  }
+  const unreadable = [to, from].filter(({ id }) => (rules.get(id) ?? null) === null).map(({ name }) => name)
+  if (unreadable.length > 0) return `The firewall rules of ${unreadable.join(' and ')} cannot be read without root.`
+  return isRefused
+    ? `No rule on either node drops ${label}; check that Docker on ${to.name} is listening on that port.`
+    : `No rule on either node drops ${label}; a firewall between them, such as a cloud security group, may be blocking it.`
+}

@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest'
+import { subnetOf } from './firewallFixes.ts'
+import { getOpenPortCommands } from './openPort.ts'
+import { parseRules, type FirewallRules } from './readRules.ts'
+import { findDropRule, type DroppedPackets } from './findDropRule.ts'
+
+const read = (sections: Readonly<Record<string, string>>): FirewallRules => {
+  const text = Object.entries(sections).map(([name, output]) => `\n=== ${name}\n${output}`)
+  const rules = parseRules(`${text.join('\n')}\n=== end\n`)
+  if (rules === null) throw new Error('could not parse the rules')
+  return rules
+}
+const lost: DroppedPackets = { port: 4789, peer: '10.0.0.15', count: 50, direction: 'in' }
+/** @param getOutput returns the script's output for a given drop count */
+const findRule = (getOutput: (packets: number) => Readonly<Record<string, string>>, dropped = lost) =>
+  findDropRule(read(getOutput(7)), read(getOutput(57)), dropped)
+
+const iptables = (...rules: string[]): Record<string, string> => ({
+  iptables: ['*filter', ':INPUT ACCEPT [0:0]', ':FORWARD DROP [0:0]', ...rules, 'COMMIT'].join('\n'),
+})
+const nft = (...lines: string[]): Record<string, string> => ({
+  nft: ['table inet filter { # handle 3', '  chain input { # handle 1', ...lines, '  }', '}'].join('\n'),
+})
+
+describe('findDropRule', () => {
+  it('finds the iptables rule or policy whose counter increased', () => {
+    const rule = '-A INPUT -s 10.0.0.15/32 -p udp -m udp --dport 4789 -j DROP'
+    const other = '[9999:1] -A INPUT -p tcp -m tcp --dport 25 -j DROP'
+    expect(findRule((packets) => iptables(other, `[${packets}:99] ${rule}`))).toEqual({
+      rule,
+      place: { tool: 'iptables', table: 'filter', chain: 'INPUT' },
+      isSure: true,
+    })
+    const policy = (packets: number) => ({ iptables: `*filter\n:INPUT DROP [${packets}:99]\nCOMMIT` })
+    expect(findRule(policy)?.rule).toBe('-P INPUT DROP')
+    expect(findRule(() => iptables(`[7:1] ${rule}`))).toBeNull()
+  })
+
+  it('finds nftables rules by counter, then by port, then by policy', () => {
+    const counted = (packets: number) =>
+      nft(`ip saddr 10.0.0.15 udp dport { 4789, 7946 } counter packets ${packets} bytes 99 drop # handle 27`)
+    expect(findRule(counted)).toEqual({
+      rule: 'ip saddr 10.0.0.15 udp dport { 4789, 7946 } drop',
+      place: { tool: 'nft', family: 'inet', table: 'filter', chain: 'input' },
+      isSure: true,
+    })
+    const uncounted = ['tcp dport 25 drop # handle 4', 'udp dport 4789 drop # handle 5']
+    expect(findRule(() => nft(...uncounted))).toMatchObject({ rule: 'udp dport 4789 drop', isSure: false })
+    const policy = 'type filter hook input priority filter; policy drop;'
+    expect(findRule(() => nft(policy, 'tcp dport 22 accept'))).toMatchObject({ rule: policy, isSure: false })
+    expect(findRule(() => nft(policy), { ...lost, direction: 'out' })).toBeNull()
+  })
+
+  it('attributes rules to ufw or firewalld if they manage them', () => {
+    const ufw = (packets: number) => ({
+      ufw: 'Status: active',
+      iptables: `*filter\n:INPUT DROP [${packets}:99]\nCOMMIT`,
+    })
+    expect(findRule(ufw)?.place).toEqual({ tool: 'ufw' })
+    const firewalld = {
+      firewalld: 'public\nrule family="ipv4" source address="10.0.0.9" reject',
+      nft: 'table inet firewalld {\n chain filter_INPUT {\n reject with icmpx admin-prohibited\n }\n}',
+    }
+    expect(findRule(() => firewalld)).toEqual({
+      rule: '',
+      place: { tool: 'firewalld', zone: 'public', denies: true },
+      isSure: false,
+    })
+  })
+})
+
+describe('opening a port to the other nodes', () => {
+  const opening = { proto: 'udp', port: 4789, peers: ['10.0.0.15'], direction: 'in' } as const
+  it.each([
+    [{ tool: 'ufw' } as const, 'ufw prepend allow proto udp from 10.0.0.15 to any port 4789'],
+    [
+      { tool: 'firewalld', zone: 'public', denies: true } as const,
+      `firewall-cmd --zone=public --add-rich-rule='rule priority="-100" family="ipv4" source address="10.0.0.15" port port="4789" protocol="udp" accept' && `,
+    ],
+    [
+      { tool: 'nft', family: 'inet', table: 'filter', chain: 'input' } as const,
+      'nft insert rule inet filter input ip saddr 10.0.0.15 udp dport 4789 accept',
+    ],
+    [
+      { tool: 'iptables', table: 'raw', chain: 'PREROUTING' } as const,
+      'iptables -t raw -I PREROUTING 1 -p udp --dport 4789 -s 10.0.0.15 -j ACCEPT',
+    ],
+  ])('builds the command for $tool', (place, command) => {
+    expect(getOpenPortCommands(place, opening).commands[0]).toContain(command)
+  })
+  it('computes their subnet', () => {
+    expect(subnetOf('192.168.77.201', 20)).toBe('192.168.64.0/20')
+  })
+})

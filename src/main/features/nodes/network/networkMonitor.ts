@@ -1,0 +1,221 @@
+// Runs network tests between nodes, on a schedule and on demand. Only one Swarmdeck process runs the scheduled
+// tests, but every process reports repeated failures in the cluster's health.
+import { byName } from '../../../../shared/text/byName.ts'
+import { isLive } from '../../../../shared/model/connection.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import {
+  CONFIRM_AFTER_TESTS,
+  type BrokenRoute,
+  type NetworkState,
+  type NetworkTest,
+  type OverlayTest,
+} from '../../../../shared/model/networkTest.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Log } from '../../../core/deps.ts'
+import { getNodeAddress } from '../../../core/nodeLinks/knownNodes.ts'
+import type { NodeLinks } from '../../../core/nodeLinks/nodeLinks.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { pollChanges } from '../../../core/jobs/watchChanges.ts'
+import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
+import type { StoredNetworkState, NetworkTestStore } from './networkTestStore.ts'
+import { runDemoNetworkTest } from './demoNetworkTest.ts'
+import { testNetwork, type NetworkTestOptions } from './testNetwork.ts'
+
+export interface NetworkMonitorDeps {
+  readonly store: NetworkTestStore
+  /** Returns null if the connection is not in use. Never opens it. */
+  readonly getState: (connectionId: string) => ClusterState | null
+  readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
+  /** Receives the routes to report in the cluster's health. */
+  readonly reportBrokenRoutes: (connectionId: string, broken: readonly BrokenRoute[]) => void
+  readonly log: Log
+}
+
+const POLL_INTERVAL_MS = 5_000
+/** Nodes are busy right after they join or restart. */
+const SETTLE_DELAY_MS = 30_000
+/** A new failure is retested soon to confirm it. */
+const CONFIRM_DELAY_MS = 20_000
+/** A broken network is tested more often than a healthy one. */
+const BROKEN_INTERVAL_MS = 2 * 60_000
+const TEST_TIMEOUT_MS = 5 * 60_000
+const MAX_CONCURRENT_TESTS = 2
+
+interface TrackedCluster {
+  readonly stored: StoredNetworkState
+  readonly seenAt: number
+  readonly triedAt: number
+  /** Ids and Docker versions of the ready nodes. `changedAt` is when they last changed, or null once tested. */
+  readonly members: string
+  readonly changedAt: number | null
+  readonly round: number
+}
+
+export class NetworkMonitor {
+  readonly #deps: NetworkMonitorDeps
+  readonly #tracked = new Map<string, TrackedCluster>()
+  readonly #running = new Map<string, Promise<void>>()
+  readonly #closed = new AbortController()
+
+  constructor(deps: NetworkMonitorDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * @param getSavedIds all saved connections
+   * @param getScheduledIds the connections that this process tests on a schedule
+   * @returns a function that stops the tests
+   */
+  start(getSavedIds: () => readonly string[], getScheduledIds: () => readonly string[]): () => void {
+    const stop = startPeriodicJob({
+      intervalMs: POLL_INTERVAL_MS,
+      log: this.#deps.log,
+      failureMessage: 'The network between nodes could not be tested',
+      run: () => {
+        const saved = new Set(getSavedIds())
+        for (const id of this.#tracked.keys()) if (!saved.has(id)) this.#tracked.delete(id)
+        for (const id of saved) this.#syncHealth(id)
+        for (const id of getScheduledIds())
+          if (this.#running.size < MAX_CONCURRENT_TESTS && this.#isDue(id, Date.now())) void this.#startTest(id, false)
+      },
+    })
+    return () => {
+      stop()
+      this.#closed.abort(new AppError('cancelled', 'Swarmdeck is shutting down.'))
+    }
+  }
+
+  state(connectionId: string): NetworkState {
+    const { everyMinutes, latest, overlay } = this.#deps.store.get(connectionId)
+    const running = this.#running.has(connectionId)
+    return { everyMinutes, latest, overlay, running, earlier: this.#deps.store.earlier(connectionId) }
+  }
+
+  async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NetworkState> {
+    const read = (): NetworkState => {
+      // The demo is tested only while the page is open.
+      if ([...(this.#deps.getState(connectionId)?.nodes.values() ?? [])].some(isSimulated)) {
+        this.#syncHealth(connectionId)
+        if (this.#isDue(connectionId, Date.now(), 0)) void this.#startTest(connectionId, false)
+      }
+      return this.state(connectionId)
+    }
+    yield* pollChanges(read, 1_000, signal)
+  }
+
+  setInterval(connectionId: string, minutes: number): void {
+    this.#deps.store.setInterval(connectionId, minutes)
+  }
+
+  remedy(connectionId: string, nodeId: string, port: string): Remedy | null {
+    const offered = this.#deps.store.get(connectionId).latest?.broken.flatMap(({ remedies }) => remedies) ?? []
+    return offered.find(({ id, machineId }) => machineId === nodeId && id.endsWith(`:${port}`)) ?? null
+  }
+
+  addOverlay(connectionId: string, test: OverlayTest): void {
+    this.#deps.store.addOverlay(connectionId, test)
+  }
+
+  /** Tests all ports between all nodes now. Errors: `connection.notConnected`, `store.failed`. */
+  async test(connectionId: string): Promise<NetworkState> {
+    await this.#running.get(connectionId)
+    if (this.#membershipKey(connectionId) === null)
+      throw new AppError('connection.notConnected', 'This cluster is not connected.')
+    await this.#startTest(connectionId, true)
+    return this.state(connectionId)
+  }
+
+  /** Copies stored results into the cluster's health, whichever process ran the test. */
+  #syncHealth(connectionId: string): void {
+    const { store, getState, reportBrokenRoutes } = this.#deps
+    if (getState(connectionId) === null) return
+    const tracked = this.#tracked.get(connectionId)
+    const isNew = tracked === undefined || tracked.stored.changedAt !== store.changedAt(connectionId)
+    const stored = isNew ? store.get(connectionId) : tracked.stored
+    const defaults = { seenAt: Date.now(), triedAt: 0, members: '', changedAt: null, round: 0 }
+    if (isNew) this.#tracked.set(connectionId, { ...defaults, ...tracked, stored })
+    reportBrokenRoutes(connectionId, stored.latest?.broken.filter(({ tests }) => tests >= CONFIRM_AFTER_TESTS) ?? [])
+  }
+
+  /** @param settleMs how long the cluster must have been tracked before its first test */
+  #isDue(connectionId: string, now: number, settleMs = SETTLE_DELAY_MS): boolean {
+    const tracked = this.#tracked.get(connectionId)
+    const members = this.#membershipKey(connectionId)
+    if (tracked === undefined || members === null || this.#running.has(connectionId)) return false
+    if (members !== tracked.members) {
+      // Each change restarts the delay, so a rolling upgrade of the nodes triggers only one test.
+      const changedAt = tracked.members === '' ? null : now
+      this.#tracked.set(connectionId, { ...tracked, members, changedAt })
+      return false
+    }
+    const { everyMinutes, latest } = tracked.stored
+    if (everyMinutes === 0 || now - tracked.seenAt < settleMs) return false
+    const last = Math.max(tracked.triedAt, latest === null ? 0 : Date.parse(latest.at))
+    const isChanged = tracked.changedAt !== null && now - tracked.changedAt >= SETTLE_DELAY_MS
+    return isChanged || now - last >= Math.min(everyMinutes * 60_000, getRetestDelayMs(latest))
+  }
+
+  /** Joins the ids and Docker versions of the ready nodes. Returns null if no test is possible now. */
+  #membershipKey(connectionId: string): string | null {
+    const state = this.#deps.getState(connectionId)
+    if (!isLive(state)) return null
+    const ready = [...state.nodes.values()].filter((node) => node.state === 'ready')
+    return ready.length < 2 ? null : ready.map(({ id, engineVersion }) => `${id} ${engineVersion}`).join()
+  }
+
+  /** Rejects only with `store.failed`. */
+  #startTest(connectionId: string, isFull: boolean): Promise<void> {
+    const running = this.#test(connectionId, isFull).finally(() => this.#running.delete(connectionId))
+    this.#running.set(connectionId, running)
+    if (!isFull)
+      running.catch((error: unknown) =>
+        this.#deps.log('warn', 'The network between nodes could not be tested', { error: String(error) }),
+      )
+    return running
+  }
+
+  async #test(connectionId: string, isFull: boolean): Promise<void> {
+    const { store, getState, nodeLinks } = this.#deps
+    const state = getState(connectionId)
+    const tracked = this.#tracked.get(connectionId)
+    const round = (tracked?.round ?? 0) + 1
+    if (tracked !== undefined)
+      this.#tracked.set(connectionId, { ...tracked, triedAt: Date.now(), changedAt: null, round })
+    const nodes = [...(state?.nodes.values() ?? [])]
+      .filter((node) => node.state === 'ready')
+      .map((node) => ({
+        id: node.id,
+        name: node.hostname,
+        address: getNodeAddress(node),
+        manager: node.role === 'manager',
+      }))
+      .toSorted((one, other) => byName(one.name, other.name))
+    const options: NetworkTestOptions = {
+      nodes,
+      host: (nodeId, signal) => nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
+      dataPathPort: state?.info?.dataPathPort || 4789,
+      isFull,
+      previous: store.get(connectionId).latest,
+      round,
+    }
+    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(TEST_TIMEOUT_MS)])
+    const simulated = [...(state?.nodes.values() ?? [])].find(isSimulated)
+    const test = await (simulated === undefined
+      ? testNetwork(options, signal)
+      : runDemoNetworkTest(options, await options.host(simulated.id, signal), signal))
+    store.addTest(connectionId, test)
+    this.#syncHealth(connectionId)
+  }
+}
+
+/** Broken routes are retested early, unless one of their nodes could not take part in the test. */
+function getRetestDelayMs(latest: NetworkTest | null): number {
+  const untestedIds = new Set(latest?.nodes.flatMap(({ id, untested }) => (untested === '' ? [] : [id])))
+  const broken = latest?.broken.filter(({ from, to }) => !untestedIds.has(from) && !untestedIds.has(to)) ?? []
+  if (broken.some(({ tests }) => tests < CONFIRM_AFTER_TESTS)) return CONFIRM_DELAY_MS
+  return broken.length > 0 ? BROKEN_INTERVAL_MS : Infinity
+}
+
+const isSimulated = ({ engineLabels }: Pick<SwarmNode, 'engineLabels'>): boolean =>
+  engineLabels['swarmdeck.demo'] === 'true'

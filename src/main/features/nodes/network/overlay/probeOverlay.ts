@@ -1,0 +1,176 @@
+// Starts a container on each node in a temporary overlay network and has it fetch from all the others. Failed
+// routes are retried until the Docker daemons have had time to discover each other.
+import { AppError } from '../../../../../shared/errors.ts'
+import type { Engine } from '../../../../core/docker/engine.ts'
+import { execInContainer } from '../../../../core/docker/containerExec.ts'
+import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
+import { fetchScript, parseFetchResults, type FetchResult } from './overlayScript.ts'
+import { createTestService, removeTestServices, waitForTestTasks, type TestTask } from './testService.ts'
+import { explainPullFailure } from './explainPullFailure.ts'
+
+/** Each attempt takes about half a second. */
+const ATTEMPTS_PER_ROUND = 12
+const ROUND_INTERVAL_MS = 1000
+/** Includes pulling the image. */
+const START_TIMEOUT_MS = 120_000
+const CLEANUP_TIMEOUT_MS = 20_000
+
+export interface OverlayProbeOptions {
+  /** Must be a manager. */
+  readonly engine: Engine
+  /** Names of the nodes that take part, by id. */
+  readonly names: ReadonlyMap<string, string>
+  readonly image: string
+  /** Name of the service and network. `id` labels them, so that they can be removed after an interruption. */
+  readonly name: string
+  readonly id: string
+  /** Driver options for the network. */
+  readonly options: Readonly<Record<string, string>>
+  readonly getNodeEngine: (nodeId: string) => Promise<Engine>
+  /** Whether to skip the routes from this node if Swarmdeck cannot connect to it. */
+  readonly canSkipNode: (nodeId: string) => boolean
+  /** How long to retry a failing route. */
+  readonly timeoutMs: number
+  readonly report: (text: string) => void
+  /** Called periodically while containers start. Throws to stop waiting. @returns a suffix for the progress text */
+  readonly checkNodes?: () => Promise<string>
+}
+
+/** The result between two nodes, given by id. `untried` means that the fetch did not finish. */
+export interface OverlayPair {
+  readonly from: string
+  readonly to: string
+  readonly result: FetchResult['result'] | 'untried'
+}
+
+/** `skippedNodes` holds the names of the nodes that Swarmdeck could not connect to. */
+export interface OverlayProbeResult {
+  readonly pairs: readonly OverlayPair[]
+  readonly skippedNodes: readonly string[]
+}
+
+/** Runs the whole test, including cleanup. Errors: `image.unresolved`, `engine.failed`, `timeout`. */
+export async function probeOverlay(plan: OverlayProbeOptions, signal: AbortSignal): Promise<OverlayProbeResult> {
+  const { engine, id, report } = plan
+  await removeTestServices(engine, id, signal)
+  const result = await fetchAll(plan, signal).catch(async (error: unknown) => {
+    // A cleanup failure must not hide the original error. The next run finds the leftovers by their label.
+    await removeTestServices(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
+    throw error
+  })
+  report('Removing the test containers')
+  await removeTestServices(engine, id, signal)
+  return result
+}
+
+async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise<OverlayProbeResult> {
+  const { engine, names, image, name, id, options, report } = plan
+  report('Starting a container on every node')
+  const test = await createTestService(engine, { name, image, setupId: id, options }, signal)
+  let remark = ''
+  const tasks = await waitForTestTasks(
+    engine,
+    test,
+    names,
+    image,
+    {
+      timeoutMs: START_TIMEOUT_MS,
+      onCount: (running) => report(`${running} of ${names.size} containers running${remark}`),
+      checkNodes: async () => {
+        remark = (await plan.checkNodes?.()) ?? ''
+      },
+      explainPullFailure: async (nodeId) => {
+        const source = await plan.getNodeEngine(nodeId).catch(() => null)
+        return source === null ? null : explainPullFailure(source, image, signal)
+      },
+    },
+    signal,
+  )
+  report('Sending requests between all containers')
+  const found = await Promise.all(tasks.map((task) => probeFromTask(plan, task, tasks, signal)))
+  const skippedNodes = tasks.flatMap(({ nodeId }, index) => (found[index] === null ? [names.get(nodeId) ?? nodeId] : []))
+  return { pairs: found.flatMap((pairs) => pairs ?? []), skippedNodes }
+}
+
+/** Does not retry MTU problems, which waiting cannot fix. Returns null if the node was skipped. */
+async function probeFromTask(
+  { names, getNodeEngine, canSkipNode, timeoutMs, report }: OverlayProbeOptions,
+  source: TestTask,
+  tasks: readonly TestTask[],
+  signal: AbortSignal,
+): Promise<readonly OverlayPair[] | null> {
+  const others = tasks.filter((task) => task !== source)
+  const found = new Map<string, FetchResult['result']>()
+  const getUnreached = (): TestTask[] =>
+    others.filter(({ address }) => (found.get(address) ?? 'nothing') === 'nothing')
+  const nameOf = ({ nodeId }: TestTask): string => names.get(nodeId) ?? nodeId
+  const probe = async (): Promise<TestTask[] | null> => {
+    const script = fetchScript(
+      getUnreached().map(({ address }) => address),
+      ATTEMPTS_PER_ROUND,
+    )
+    try {
+      const { stdout } = await execInContainer(await getNodeEngine(source.nodeId), source.containerId, ['sh', '-c', script], {
+        signal,
+      })
+      for (const { address, result } of parseFetchResults(stdout.toString())) found.set(address, result)
+    } catch (error) {
+      if (signal.aborted || !canSkipNode(source.nodeId)) throw error
+      return null
+    }
+    return getUnreached()
+  }
+  const unreachable = await waitUntil({
+    read: probe,
+    isDone: (missing) => missing === null || missing.length === 0,
+    onWait: () =>
+      report(
+        `${nameOf(source)} cannot reach ${getUnreached().map(nameOf).join(', ')} yet; Docker retries peer discovery once a minute`,
+      ),
+    intervalMs: ROUND_INTERVAL_MS,
+    timeoutMs,
+    signal,
+  })
+  if (unreachable === null) return null
+  return others.map(({ nodeId, address }) => ({
+    from: source.nodeId,
+    to: nodeId,
+    result: found.get(address) ?? 'untried',
+  }))
+}
+
+export const isWorking = ({ result }: OverlayPair): boolean => result === 'whole'
+
+/** Only large responses are lost. Neither waiting nor restarting Docker helps. */
+export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'small'
+
+/**
+ * Returns a one-sentence summary, or throws `engine.failed` if any route is broken.
+ * @param advice sentences to put at the start of the hint, without final periods
+ */
+export function checkOverlayResult(
+  { pairs, skippedNodes }: OverlayProbeResult,
+  names: ReadonlyMap<string, string>,
+  advice: readonly string[] = [],
+): string {
+  const failed = pairs.filter((pair) => !isWorking(pair))
+  if (failed.length === 0) {
+    const skippedNote =
+      skippedNodes.length === 0
+        ? ''
+        : `. Routes from ${skippedNodes.join(', ')} were not tested because Swarmdeck could not connect`
+    return `${pairs.length} of ${pairs.length} overlay routes work${skippedNote}`
+  }
+  const nameOf = (id: string): string => names.get(id) ?? id
+  const shown = failed.slice(0, 3).map(({ from, to }) => `${nameOf(from)} to ${nameOf(to)}`)
+  const more = failed.length > shown.length ? ` and ${failed.length - shown.length} more` : ''
+  throw new AppError(
+    'engine.failed',
+    `${failed.length} of ${pairs.length} overlay routes do not work: ${shown.join(', ')}${more}.`,
+    {
+      hint: failed.every(isMtuProblem)
+        ? 'Lower the overlay network’s MTU, or fix the MTU of the network between these nodes.'
+        : `${advice.map((each) => `${each}. `).join('')}Open the data path port (UDP) and port 7946 (TCP and UDP) between these nodes, then try again.`,
+    },
+  )
+}

@@ -1,0 +1,104 @@
+// End-to-end network test: a container on each node fetches from all the others over a temporary overlay.
+import { AppError } from '../../../../../shared/errors.ts'
+import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
+import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
+import { consequence } from '../../../../core/actions/consequence.ts'
+import { defineAction } from '../../../../core/actions/define.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '../../../../core/actions/steps.ts'
+import { streamOutput } from '../../../../core/actions/streamOutput.ts'
+import type { NodeTools } from '../../tools.ts'
+import { isMtuProblem, probeOverlay, checkOverlayResult, isWorking, type OverlayProbeResult } from './probeOverlay.ts'
+
+/** Label value that identifies the leftovers of an interrupted test. */
+const testId = 'network-test'
+
+/** The nodes on which a global service runs, by id. */
+const getActiveNodeNames = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string> =>
+  new Map(
+    [...nodes.values()]
+      .filter(({ state, availability }) => state === 'ready' && availability === 'active')
+      .map(({ id, hostname }) => [id, hostname]),
+  )
+
+export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
+  preview: async (_, { tools, signal }) => {
+    const count = getActiveNodeNames(await tools.clusterState(signal)).size
+    return {
+      title: 'Test the overlay network?',
+      intro:
+        'An overlay network connects containers across nodes. Unlike the port test, this sends real requests between containers.',
+      consequences: [
+        consequence(
+          'busy',
+          `${count} containers start, one on each active node.`,
+          'They fetch a page from each other.',
+        ),
+        consequence('ok', 'The test service and network are removed afterward.'),
+      ],
+      confirm: 'Test overlay',
+      destructive: false,
+      typedName: null,
+      note: null,
+    }
+  },
+  run: async ({ kind, image }, { tools, signal }) => {
+    const state = await tools.clusterState(signal)
+    if (getActiveNodeNames(state).size < 2)
+      throw new AppError('input.invalid', 'The overlay test needs at least two active nodes.')
+    let result: OverlayTest | null = null
+    const steps: Step[] = [
+      {
+        title: 'Send requests between containers',
+        async *run(stepTools, stop): AsyncGenerator<StepProgress, Outcome> {
+          const engine = await stepTools.engine(stop)
+          const names = getActiveNodeNames(stepTools.state())
+          const probed = yield* streamOutput((report) =>
+            probeOverlay(
+              {
+                engine,
+                names,
+                image,
+                name: 'swarmdeck-network-test',
+                id: testId,
+                options: {},
+                getNodeEngine: async (nodeId) => (await tools.nodeHost(nodeId, stop)).engine(stop),
+                canSkipNode: () => true,
+                timeoutMs: 0,
+                report,
+              },
+              stop,
+            ),
+          )
+          result = resultOf(probed, names)
+          tools.network.addOverlay(result)
+          return { state: 'done', detail: checkOverlayResult(probed, names) }
+        },
+      },
+    ]
+    const summaries = {
+      done: () => `All ${result?.ways ?? 0} directions of the overlay work`,
+      standing: () => 'The overlay test has stopped',
+    }
+    return {
+      target: { kind: 'cluster', id: null, name: tools.connection.name },
+      follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal) },
+      warnings: [],
+      undo: null,
+      action: { kind, image },
+    }
+  },
+})
+
+const resultOf = ({ pairs }: OverlayProbeResult, names: ReadonlyMap<string, string>): OverlayTest => ({
+  at: new Date().toISOString(),
+  ways: pairs.length,
+  broken: pairs
+    .filter((pair) => !isWorking(pair))
+    .map((pair) => ({
+      from: names.get(pair.from) ?? pair.from,
+      to: names.get(pair.to) ?? pair.to,
+      reason: isMtuProblem(pair)
+        ? 'Small responses arrive, but large ones do not. Lower the network’s MTU.'
+        : 'No response arrived.',
+    })),
+})

@@ -1,0 +1,215 @@
+// Checks whether packets arrive on many routes. In each batch, a node sends to at most one node and receives
+// from at most one, so the receiver's UDP counter shows whether the packets arrived. The counter includes
+// unrelated traffic, so inconclusive routes are retried with more packets.
+import type { Prober } from './prober.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+export interface NetworkRoute {
+  /** `from` and `to` are node ids. */
+  readonly from: string
+  readonly to: string
+  readonly address: string
+  readonly port: number
+  readonly proto: 'tcp' | 'udp'
+}
+
+export interface ProbeResult {
+  /**
+   * `closed`: reachable, but nothing is listening. `refused`: rejected by a firewall. `unable`: the sender has no
+   * tool to send with. `unclear`: there was too much unrelated traffic.
+   */
+  readonly state: 'open' | 'closed' | 'lost' | 'refused' | 'unclear' | 'unable'
+  readonly sent: number
+  readonly arrived: number
+  readonly latencyMs: number | null
+}
+
+export type Probers = ReadonlyMap<string, Prober>
+
+/** Time for packets to arrive and appear in the counter. */
+const DELIVERY_DELAY_MS = 60
+/** How long to measure background traffic before sending. */
+const NOISE_SAMPLE_MS = 150
+const MAX_PACKETS = 4000
+
+/**
+ * Throws only the signal's reason.
+ * @param times number of packets to send on a route
+ * @param isRetry skips finding out who refused a connection, which is already known
+ */
+export async function probeRoutes<R extends NetworkRoute>(
+  probers: Probers,
+  routes: readonly R[],
+  times: (route: R) => number,
+  signal: AbortSignal,
+  isRetry = false,
+): Promise<Map<R, ProbeResult>> {
+  const results = await probeTcpRoutes(
+    probers,
+    routes.filter(({ proto }) => proto === 'tcp'),
+    isRetry,
+  )
+  const packets = routes.filter(({ proto }) => proto === 'udp')
+  if (packets.length === 0) return results
+  const counts = async (ids: Iterable<string>): Promise<Map<string, CounterSample>> =>
+    new Map(
+      await Promise.all(
+        [...new Set(ids)].map(async (id): Promise<[string, CounterSample]> => {
+          const packetsSoFar = await probers
+            .get(id)
+            ?.count()
+            .catch(() => null)
+          return [id, { packets: packetsSoFar?.packets ?? Number.NaN, at: performance.now() }]
+        }),
+      ),
+    )
+  const receivers = packets.map(({ to }) => to)
+  const first = await counts(receivers)
+  await pause(NOISE_SAMPLE_MS, signal)
+  const second = await counts(receivers)
+  /** Unrelated packets per millisecond. */
+  const noise = new Map(
+    [...second].map(([id, { packets: now, at }]) => {
+      const before = first.get(id) ?? { packets: now, at: 0 }
+      return [id, (now - before.packets) / (at - before.at)]
+    }),
+  )
+  let unclear = packets
+  for (const round of ['first', 'again'] as const) {
+    const amount = (route: R): number => {
+      const noisePackets = (noise.get(route.to) ?? 0) * (NOISE_SAMPLE_MS + DELIVERY_DELAY_MS)
+      return round === 'first'
+        ? times(route)
+        : Math.min(MAX_PACKETS, Math.max(4 * times(route), Math.ceil(8 * noisePackets)))
+    }
+    for (const batch of toBatches(unclear)) {
+      signal.throwIfAborted()
+      const before = await counts(batch.map(({ to }) => to))
+      const wasSent = await Promise.all(
+        batch.map(
+          async (route) =>
+            (await probers
+              .get(route.from)
+              ?.send(route.address, route.port, amount(route))
+              .catch(() => false)) === true,
+        ),
+      )
+      await pause(DELIVERY_DELAY_MS, signal)
+      const after = await counts(batch.map(({ to }) => to))
+      for (const [index, route] of batch.entries()) {
+        const [start, end] = [before.get(route.to), after.get(route.to)]
+        if (start === undefined || end === undefined) continue
+        const noisePackets = 2 * (noise.get(route.to) ?? 0) * (end.at - start.at)
+        const counted = end.packets - start.packets
+        const isKnown = (wasSent[index] ?? false) && !Number.isNaN(counted)
+        const state = isKnown ? classifyDelivery(amount(route), counted, noisePackets) : 'unable'
+        const sent = state === 'unable' ? 0 : amount(route)
+        results.set(route, { state, sent, arrived: state === 'open' ? sent : 0, latencyMs: null })
+      }
+    }
+    unclear = unclear.filter((route) => results.get(route)?.state === 'unclear')
+  }
+  return results
+}
+
+interface CounterSample {
+  /** NaN if the node has stopped responding. */
+  readonly packets: number
+  readonly at: number
+}
+
+/** @param noisePackets upper estimate of the unrelated packets in `counted` */
+export function classifyDelivery(sent: number, counted: number, noisePackets: number): 'open' | 'lost' | 'unclear' {
+  if (counted < sent / 2) return 'lost'
+  return counted - noisePackets >= sent / 2 ? 'open' : 'unclear'
+}
+
+/** Groups routes into as few batches as needed, so that no node sends or receives twice in one batch. */
+export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
+  const batches: { readonly ways: R[]; readonly busy: Set<string> }[] = []
+  for (const route of routes) {
+    const entries = [`from ${route.from}`, `to ${route.to}`]
+    let batch = batches.find(({ busy }) => !entries.some((each) => busy.has(each)))
+    if (batch === undefined) batches.push((batch = { ways: [], busy: new Set() }))
+    batch.ways.push(route)
+    for (const each of entries) batch.busy.add(each)
+  }
+  return batches.map((batch) => batch.ways)
+}
+
+/** Connects in parallel. Refused connections are repeated, because only the target's counter shows who refused. */
+async function probeTcpRoutes<R extends NetworkRoute>(
+  probers: Probers,
+  routes: readonly R[],
+  isRetry: boolean,
+): Promise<Map<R, ProbeResult>> {
+  const results = new Map<R, ProbeResult>()
+  const connectAll = (all: readonly R[], times = 1) =>
+    Promise.all(
+      [...Map.groupBy(all, ({ from, port }) => `${from} ${port}`).values()].map(async (group) => {
+        const responses = await connect(
+          probers,
+          group.flatMap((route) => Array.from({ length: times }, () => route)),
+        )
+        for (const route of group) if (times === 1) results.set(route, toProbeResult(responses, route.address))
+      }),
+    )
+  await connectAll(routes)
+  if (isRetry) return results
+  /** Connects again and returns how many connections each target's kernel refused. */
+  const countKernelRefusals = async (all: readonly R[]): Promise<ReadonlyMap<string, number>> => {
+    const targets = [...new Set(all.map(({ to }) => to))]
+    const count = () =>
+      Promise.all(
+        targets.map(async (id) => {
+          const counts = await probers
+            .get(id)
+            ?.count()
+            .catch(() => null)
+          return counts?.refusals ?? 0
+        }),
+      )
+    const before = await count()
+    await connectAll(all, CONNECTIONS_PER_ROUTE)
+    const after = await count()
+    return new Map(targets.map((id, index) => [id, (after[index] ?? 0) - (before[index] ?? 0)]))
+  }
+  const markClosed = (route: R): void => {
+    const first = results.get(route)
+    if (first !== undefined) results.set(route, { ...first, state: 'closed', arrived: 1 })
+  }
+  const refused = routes.filter((route) => results.get(route)?.state === 'refused')
+  for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
+    const counted = await countKernelRefusals(entries)
+    // Usually either all connections reach a node or none do. Allow for one unrelated connection.
+    const mixed = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
+      const count = counted.get(to) ?? 0
+      if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []
+      for (const route of inbound) markClosed(route)
+      return []
+    })
+    for (const batch of toBatches(mixed)) {
+      const batchCounts = await countKernelRefusals(batch)
+      for (const route of batch) if ((batchCounts.get(route.to) ?? 0) >= CONNECTIONS_PER_ROUTE - 1) markClosed(route)
+    }
+  }
+  return results
+}
+
+/** Enough to distinguish the test from unrelated connections. */
+const CONNECTIONS_PER_ROUTE = 3
+
+/** @param routes must share the source node and the port */
+async function connect(probers: Probers, routes: readonly NetworkRoute[]): ReturnType<Prober['connect']> {
+  const [first] = routes
+  if (first === undefined) return null
+  const addresses = routes.map(({ address }) => address)
+  const pending = probers.get(first.from)?.connect(first.port, addresses)
+  return (await pending?.catch(() => null)) ?? null
+}
+
+function toProbeResult(responses: Awaited<ReturnType<Prober['connect']>>, address: string): ProbeResult {
+  if (responses === null) return { state: 'unable', sent: 0, arrived: 0, latencyMs: null }
+  const { state = 'lost', latencyMs = null } = responses.get(address) ?? {}
+  return { state, sent: 1, arrived: state === 'open' ? 1 : 0, latencyMs }
+}

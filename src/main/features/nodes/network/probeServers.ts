@@ -1,0 +1,151 @@
+// Tests connectivity between servers before they form or join a swarm. No listener is started; the receiver's
+// kernel counters show whether a packet or connection arrived.
+import type { ReachPort, ReachProbe } from '../../../../shared/model/machineCheck.ts'
+import type { MachineFacts } from '../../../../shared/model/setup.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import type { PacketLossCause } from './explainPacketLoss.ts'
+import { diagnoseRoutes } from './diagnoseRoutes.ts'
+import { startProbers } from './startProbers.ts'
+import { readPortOwners } from './portOwners.ts'
+import { swarmPorts } from './testNetwork.ts'
+import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
+
+export interface ProbeServer {
+  readonly id: string
+  readonly name: string
+  readonly host: Host
+  readonly facts: MachineFacts
+  /** The address that the other servers will use. */
+  readonly address: string
+  readonly manager: boolean
+  /** Already in a swarm or joining one. Docker uses the ports or soon will, so nothing else may listen on them. */
+  readonly member: boolean
+}
+
+interface ServerRoute extends NetworkRoute {
+  readonly name: ReachPort
+  readonly source: ProbeServer
+  readonly target: ProbeServer
+}
+
+/** Sends fewer packets to a member's gossip port, because Docker logs every invalid one. */
+const packetCountOf = (route: ServerRoute): number => (route.target.member && route.name === 'gossipUdp' ? 6 : 20)
+
+/** Errors: only the signal's reason. */
+export async function probeServers(
+  servers: readonly ProbeServer[],
+  options: { readonly dataPathPort: number },
+  onProbe: (probe: ReachProbe) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const allRoutes = planRoutes(servers, options.dataPathPort)
+  for (const route of allRoutes) onProbe({ ...emptyProbe(route), state: 'probing' })
+  const controller = new AbortController()
+  const stopSignal = AbortSignal.any([signal, controller.signal])
+  try {
+    const byId = new Map(servers.map((server) => [server.id, server]))
+    const started = await startProbers(
+      [...byId.keys()],
+      async (id) => {
+        const server = byId.get(id)
+        if (server === undefined) throw new Error(`there is no machine ${id}`)
+        return server.host
+      },
+      stopSignal,
+    )
+    const holders = new Map(
+      await Promise.all(
+        servers
+          .filter(({ id, member }) => !member && started.probers.has(id))
+          .map(
+            async ({ id, host, facts }) =>
+              [id, await readPortOwners(host, facts.root !== 'none', stopSignal)] as const,
+          ),
+      ),
+    )
+    const holderOf = ({ to, port, proto }: ServerRoute): string => holders.get(to)?.get(`${port}/${proto}`) ?? ''
+    const routes = allRoutes.filter((route) => {
+      const reason = [route.source, route.target].flatMap(({ id, name }) => {
+        const failure = started.failed.get(id)
+        return failure === undefined ? [] : [`${name} could not be tested: ${failure}`]
+      })[0]
+      const holder = holderOf(route)
+      if (reason !== undefined) onProbe({ ...emptyProbe(route), reason })
+      else if (holder !== '') onProbe({ ...emptyProbe(route), ...toPortConflict(route, holder) })
+      return reason === undefined && holder === ''
+    })
+    const { results, causes } = await diagnoseRoutes(
+      started,
+      routes,
+      { endpoints: servers, packetCount: packetCountOf, isBroken: ({ state }) => state === 'lost' || state === 'refused' },
+      stopSignal,
+    )
+    for (const route of routes) onProbe({ ...emptyProbe(route), ...toProbeOutcome(route, results.get(route), causes.get(route)) })
+  } finally {
+    controller.abort(new Error('The test has ended.'))
+  }
+}
+
+/** Covers every ordered pair and port (the control plane only toward managers), ordered to keep all servers busy. */
+function planRoutes(servers: readonly ProbeServer[], dataPathPort: number): ServerRoute[] {
+  return servers.slice(1).flatMap((_, index) =>
+    servers.flatMap((source, position) => {
+      const target = servers[(position + index + 1) % servers.length]
+      if (target === undefined) return []
+      return swarmPorts(dataPathPort)
+        .filter(({ name }) => name !== 'manage' || target.manager)
+        .map((port): ServerRoute => ({
+          ...port,
+          source,
+          target,
+          from: source.id,
+          to: target.id,
+          address: target.address,
+        }))
+    }),
+  )
+}
+
+const emptyProbe = ({ from, to, name, port, proto }: ServerRoute): ReachProbe => ({
+  from,
+  to,
+  port: name,
+  label: `${port}/${proto}`,
+  state: 'unknown',
+  sent: 0,
+  arrived: 0,
+  latencyMs: null,
+  reason: '',
+  rule: '',
+  holder: '',
+  remedies: [],
+})
+
+const toPortConflict = ({ target, port, proto }: ServerRoute, holder: string): Partial<ReachProbe> => ({
+  state: 'blocked',
+  holder,
+  reason: `${holder} on ${target.name} is already using ${port}/${proto}, which Swarm needs. Stop it or move it to another port.`,
+})
+
+function toProbeOutcome(
+  { source, target }: ServerRoute,
+  tried: ProbeResult | undefined,
+  cause: PacketLossCause | undefined,
+): Partial<ReachProbe> {
+  const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
+  if (state === 'open' || state === 'closed')
+    return { state: 'open', sent, arrived: Math.max(1, arrived), latencyMs }
+  if (state === 'unable') return { reason: `${source.name} needs bash or Python 3 to send test packets.` }
+  if (state === 'unclear')
+    return {
+      sent,
+      reason: `${target.name} receives too much other traffic to tell whether the test packets arrived.`,
+    }
+  return {
+    state: 'blocked',
+    sent,
+    reason: cause?.reason ?? '',
+    rule: cause?.rule ?? '',
+    remedies: [...(cause?.remedies ?? [])],
+  }
+}

@@ -1,0 +1,44 @@
+// Connects to each node in a network test and starts its probe script.
+import type { Host } from '../../../core/hosts/host.ts'
+import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import { startProber, type Prober } from './prober.ts'
+
+export interface StartedProbers {
+  readonly probers: ReadonlyMap<string, Prober>
+  readonly hosts: ReadonlyMap<string, Host>
+  /** Error messages for the nodes that cannot take part, by id. */
+  readonly failed: ReadonlyMap<string, string>
+}
+
+const MAX_CONCURRENT_CONNECTS = 16
+const CONNECT_TIMEOUT_MS = 20_000
+
+/** @param signal stops all probe scripts. Only its abort reason is thrown. */
+export async function startProbers(
+  ids: readonly string[],
+  hostOf: (id: string, signal: AbortSignal) => Promise<Host>,
+  signal: AbortSignal,
+): Promise<StartedProbers> {
+  const hosts = new Map<string, Host>()
+  const failed = new Map<string, string>()
+  const probers = new Map<string, Prober>()
+  const slots = new Semaphore(MAX_CONCURRENT_CONNECTS)
+  await Promise.all(
+    ids.map(async (id) => {
+      const release = await slots.acquire(signal)
+      const connectSignal = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+      try {
+        const host = await hostOf(id, connectSignal)
+        probers.set(id, await startProber(host, connectSignal, signal))
+        hosts.set(id, host)
+      } catch (error) {
+        signal.throwIfAborted()
+        failed.set(id, toAppError(error, 'Connecting to the node').message)
+      } finally {
+        release()
+      }
+    }),
+  )
+  return { probers, hosts, failed }
+}

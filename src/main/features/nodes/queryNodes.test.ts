@@ -1,0 +1,72 @@
+import { once } from 'node:events'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { sampleNode } from '../../../testing/state/samples.ts'
+import { queryNodes } from './queryNodes.ts'
+
+let fake: FakeEngine
+beforeAll(async () => {
+  fake = await fakeEngine()
+})
+afterAll(() => fake.close())
+beforeEach(() => {
+  vi.useFakeTimers()
+  // AbortSignal.timeout ignores fake timers.
+  vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+    const controller = new AbortController()
+    setTimeout(() => controller.abort(), ms)
+    return controller.signal
+  })
+})
+afterEach(() => {
+  vi.restoreAllMocks()
+  vi.useRealTimers()
+})
+
+async function queryNode(
+  mounts: string,
+  query: (engine: Engine, node: object, signal: AbortSignal) => Promise<unknown>,
+) {
+  const host = fakeHost({
+    engine: fake.engine,
+    run: (script) => ({ stdout: script.startsWith('mount') ? mounts : 'stat 0 \n' }),
+  })
+  const nodeQuery = {
+    nodes: [sampleNode()],
+    tools: { nodeHost: async () => host },
+    what: 'the volumes',
+    patienceMs: 15_000,
+    ask: query,
+  }
+  const errors: NodeReadStatus['error'][] = []
+  const read = async () => {
+    for await (const { readings } of queryNodes(nodeQuery, new AbortController().signal))
+      errors.push(...readings.map(({ error }) => error))
+  }
+  await Promise.all([read(), vi.runAllTimersAsync()])
+  return { error: errors.at(-1), commands: host.ran.length }
+}
+
+const share = ':/app on /var/lib/docker/volumes/app/_data type nfs4 (rw,addr=192.0.2.1)\n'
+async function hang(_engine: Engine, _node: object, signal: AbortSignal): Promise<void> {
+  await once(signal, 'abort')
+  signal.throwIfAborted()
+}
+
+it('names the server of a hung share if a node times out', async () => {
+  expect((await queryNode(share, hang)).error).toMatchObject({
+    code: 'volume.mountFailed',
+    details: { servers: ['192.0.2.1'] },
+  })
+})
+
+it('reports a plain timeout on a node without shares', async () => {
+  expect((await queryNode('', hang)).error?.code).toBe('timeout')
+})
+
+it('runs no command on a node that responds', async () => {
+  expect(await queryNode(share, async () => [])).toEqual({ error: null, commands: 0 })
+})

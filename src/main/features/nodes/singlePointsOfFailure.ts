@@ -1,0 +1,124 @@
+// Finds services and managers that depend on a single node.
+import { byName } from '../../../shared/text/byName.ts'
+import type { SinglePoint } from '../../../shared/model/failure.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import { buildPlacementIndex, planSingleNodeMoves, type DrainContext, type PlacementIndex } from './drainPlan.ts'
+import { quorumOf } from './quorum.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
+import {
+  type FailureAnalysisState,
+  nameOf,
+  toNodeRef,
+  breaksQuorum,
+  acceptsTasks,
+  impactOf,
+  causesOf,
+  managersRemedy,
+} from './failureImpact.ts'
+
+/** Sorted by severity, then by name. Cached until the cluster state changes. */
+export const getSinglePointsOfFailure = ({ nodes, services, tasks }: FailureAnalysisState): Promise<SinglePoint[]> =>
+  findCached(tasks, services, nodes)
+
+const findCached = memoize(
+  (tasks: FailureAnalysisState['tasks'], services: FailureAnalysisState['services'], nodes: FailureAnalysisState['nodes']) =>
+    runInSlices(findSinglePoints({ nodes, services, tasks })),
+)
+
+function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoint[]> {
+  const { nodes, services } = state
+  const all = [...nodes.values()]
+  const activeNodes = all.filter(acceptsTasks)
+  const points: SinglePoint[] = [...managerPoints(nodes, all)]
+  const [only] = activeNodes
+  if (activeNodes.length === 1 && only !== undefined) {
+    if (services.size === 0) return points
+    const remedy = 'Add a node, or activate one that is drained or paused.'
+    return [
+      ...points,
+      {
+        service: null,
+        nodes: [toNodeRef(only)],
+        outcome: 'down',
+        text: `${nameOf(only)} is the only node that accepts tasks`,
+        effect: 'If it fails, every service is down until it is back.',
+        causes: [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }],
+      },
+    ]
+  }
+  const tasks = [...state.tasks.values()]
+  const placement = yield* buildPlacementIndex({ nodes, services, tasks })
+  for (const node of all) {
+    yield
+    if (node.state === 'down' || !hasSingleNodeService(node, placement)) continue
+    const context: DrainContext = { node, nodes, services, tasks, together: new Set() }
+    const quorumLost = breaksQuorum(nodes, node)
+    for (const move of yield* planSingleNodeMoves(context, placement)) {
+      const loss = impactOf(move, node, placement, false)
+      if (loss === null || (loss.outcome !== 'down' && loss.outcome !== 'interrupted')) continue
+      const { service } = move
+      // Missing replicas are a separate problem, which is reported elsewhere.
+      if (service.mode.kind === 'replicated' && move.tasks < service.mode.replicas) continue
+      const causes = causesOf(loss, context)
+      const losesData = causes[0]?.kind === 'volume'
+      const host = nameOf(node)
+      // The loss of quorum is not added to the causes, because it has its own entry.
+      const effect = quorumLost
+        ? `If ${host} fails, it is down until the node is back: without a quorum, Docker cannot reschedule it.`
+        : loss.outcome === 'down'
+          ? `If ${host} fails, it is down until the node is back.`
+          : losesData
+            ? `If ${host} fails, it starts on another node without its data.`
+            : `If ${host} fails, it is down until Docker starts it on another node.`
+      points.push({
+        service: { id: service.id, name: service.name },
+        nodes: [toNodeRef(node)],
+        outcome: quorumLost ? 'down' : loss.outcome,
+        text: `${service.name} runs on ${host} only`,
+        effect,
+        causes,
+      })
+    }
+  }
+  return points.sort((a, b) => rank(a) - rank(b) || byName(a.service?.name ?? '', b.service?.name ?? ''))
+}
+
+const hasSingleNodeService = ({ id }: SwarmNode, { tasks, runsOn }: PlacementIndex): boolean =>
+  [...(tasks.get(id)?.keys() ?? [])].some((serviceId) => runsOn.get(serviceId)?.size === 1)
+
+/** Order: the swarm itself, lasting outages, restarts without data, then brief outages. */
+const rank = ({ service, outcome, causes }: SinglePoint): number => {
+  if (service === null) return 0
+  if (causes.every(({ kind }) => kind === 'oneReplica')) return 4
+  return outcome === 'down' ? 1 : causes[0]?.kind === 'volume' ? 2 : 3
+}
+
+function managerPoints(nodes: FailureAnalysisState['nodes'], all: readonly SwarmNode[]): SinglePoint[] {
+  const critical = all.filter((node) => breaksQuorum(nodes, node))
+  if (critical.length === 0) return []
+  const { managers, answering } = quorumOf(all)
+  const names = formatList(critical.map(nameOf))
+  const text =
+    managers === 1
+      ? `${names} is the only manager`
+      : managers === answering
+        ? `the swarm cannot tolerate losing any of its ${managers} managers`
+        : `only ${answering} of ${managers} managers are available, and the swarm cannot tolerate losing another`
+  const cause =
+    managers === 2
+      ? 'With 2 managers, both are needed for a quorum (a majority). A third lets the swarm tolerate one failure.'
+      : `${capitalize(text)}.`
+  return [
+    {
+      service: null,
+      nodes: critical.map(toNodeRef),
+      outcome: 'down',
+      text,
+      effect: `If ${critical.length === 1 ? 'it' : 'one'} fails, nothing can be changed and no tasks are rescheduled until it is back.`,
+      causes: [{ kind: 'managers', text: cause, remedy: managersRemedy(nodes), action: null }],
+    },
+  ]
+}

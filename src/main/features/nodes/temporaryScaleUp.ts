@@ -1,0 +1,146 @@
+// Temporarily adds a task to services that run only on a node that is about to be drained.
+import { AppError } from '../../../shared/errors.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import { changeService, staleValueError } from '../services/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { readService, replicasOf } from '../../core/state/read/rawService.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { ReplicaJournal } from '../../core/actions/tools.ts'
+import type { ScaleUp } from './drainPlan.ts'
+import { followServices } from './followServices.ts'
+
+export interface TemporaryScaleUp {
+  /** Run before the node is drained. */
+  readonly before: readonly Step[]
+  /** Always runs, even after a failure. */
+  readonly after: Step
+  /** Lists the services that are still scaled up, as a clause. Empty if there are none. */
+  describeLeftovers(): string
+}
+
+/** `scaleUps` must not be empty. `journal` lets Swarmdeck find the extra tasks again after a crash. */
+export function createTemporaryScaleUp(scaleUps: readonly ScaleUp[], journal: ReplicaJournal): TemporaryScaleUp {
+  /** Services that this operation has scaled up, or may have. */
+  const scaledUp = new Map<string, ScaleUp>()
+  const names = formatList(scaleUps.map(({ name }) => name))
+  const isSingle = scaleUps.length === 1
+
+  return {
+    before: [
+      { title: `Scale up ${names} by one task`, run: scaleUpAll },
+      { title: `Wait until ${names} also ${isSingle ? 'runs' : 'run'} on another node`, run: waitForAll },
+    ],
+    after: { title: `Scale ${names} back down`, always: true, run: scaleDownAll },
+    describeLeftovers: () => formatList([...scaledUp.values()].map(({ name, to }) => `${name} is left at ${to} replicas`)),
+  }
+
+  async function* scaleUpAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const skipped: string[] = []
+    for (const each of scaleUps) {
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) => scaleUp(engine, each, timeoutSignal))
+      if (result === null) return { state: 'stopped' }
+      if (!result.value) skipped.push(each.name)
+    }
+    const all = formatList([...scaledUp.values()].map(({ name, from, to }) => `${name} from ${from} to ${to}`))
+    const skippedNote = skipped.length === 0 ? '' : describeSkipped(skipped)
+    return scaledUp.size === 0
+      ? { state: 'skipped', detail: skippedNote }
+      : { state: 'done', detail: [all, skippedNote].filter(Boolean).join('; ') }
+  }
+
+  async function scaleUp(engine: Engine, each: ScaleUp, signal: AbortSignal): Promise<boolean> {
+    const isRetry = scaledUp.has(each.id)
+    scaledUp.set(each.id, each)
+    // Record it before sending the request, in case the process is killed in between.
+    journal.note(each)
+    try {
+      const wasApplied = await scaleIfUnchanged(engine, each.id, each.from, each.to, isRetry, signal)
+      if (!wasApplied) untrack(each)
+      return wasApplied
+    } catch (error) {
+      // If only the response was lost, the update may have been applied.
+      if (!isTransientError(error) && !signal.aborted) untrack(each)
+      throw error
+    }
+  }
+
+  function untrack({ id }: ScaleUp): void {
+    scaledUp.delete(id)
+    journal.forget(id)
+  }
+
+  async function* waitForAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    if (scaledUp.size === 0) return { state: 'skipped', detail: 'Nothing to wait for' }
+    const result = yield* watch(tools, signal, followServices([...scaledUp.values()]))
+    if (result === null) return { state: 'stopped' }
+    if (result.state === 'converged') return { state: 'done', detail: result.detail }
+    throw new AppError('engine.failed', `The extra task did not start on another node. ${result.detail}.`, {
+      hint: 'Fix the problem, or drain without starting a second task first.',
+    })
+  }
+
+  async function* scaleDownAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const all = [...scaledUp.values()]
+    if (all.length === 0) return { state: 'skipped', detail: 'Nothing to scale down' }
+    const skipped: string[] = []
+    for (const each of all) {
+      // The current replica count shows whether a request with a lost response was applied.
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        scaleIfUnchanged(engine, each.id, each.to, each.from, true, timeoutSignal),
+      )
+      if (result === null) return { state: 'skipped', detail: 'The cluster did not respond in time' }
+      untrack(each)
+      if (!result.value) skipped.push(each.name)
+    }
+    const restored = all
+      .filter(({ name }) => !skipped.includes(name))
+      .map(({ name, from }) => `${name} back to ${from}`)
+    const skippedNote = skipped.length === 0 ? '' : describeSkipped(skipped)
+    return {
+      state: restored.length === 0 ? 'skipped' : 'done',
+      detail: [formatList(restored), skippedNote].filter(Boolean).join('; '),
+    }
+  }
+}
+
+const describeSkipped = (names: readonly string[]): string =>
+  `Skipped ${formatList(names)}, which someone else has changed`
+
+/**
+ * Sets the replica count if it is still `from`.
+ * @param isRetry treats a count that is already `to` as the result of an earlier attempt
+ * @returns false if someone else changed or removed the service
+ */
+async function scaleIfUnchanged(
+  engine: Engine,
+  id: string,
+  from: number,
+  to: number,
+  isRetry: boolean,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    const { Spec: currentSpec } = await readService(engine, id, signal)
+    if (isRetry && replicasOf(currentSpec) === to) return true
+    await changeService(
+      engine,
+      id,
+      {
+        apply: ({ Spec: spec }) => {
+          const current = replicasOf(spec)
+          if (current !== from) throw staleValueError(`The replicas of ${spec.Name}`, from, current)
+          return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: to } } }
+        },
+      },
+      signal,
+    )
+    return true
+  } catch (error) {
+    const isExternalChange =
+      error instanceof AppError && (error.code === 'engine.conflict' || error.code === 'engine.notFound')
+    if (isExternalChange) return false
+    throw error
+  }
+}

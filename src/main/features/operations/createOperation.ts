@@ -1,0 +1,32 @@
+// Creates the initial operation for an action that Docker has accepted.
+import { randomUUID } from 'node:crypto'
+import { commandLine, getActionLabels, withoutSecrets } from '../../../shared/actions/index.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+
+export function createOperation(
+  connectionId: string,
+  { action: accepted, target, warnings, undo, commands, follow: next }: AcceptedAction,
+): Operation {
+  const at = new Date().toISOString()
+  const action = withoutSecrets(accepted)
+  const detail = next.kind === 'steps' ? 'Started' : 'Accepted by Docker'
+  return {
+    id: randomUUID(),
+    connectionId,
+    action,
+    title: getActionLabels(action).title,
+    commands: [...(commands ?? commandLine(action))],
+    target,
+    state: 'running',
+    progress: null,
+    steps: [],
+    ending: next.kind === 'steps' ? 'stop' : 'detach',
+    detail,
+    error: null,
+    startedAt: at,
+    endedAt: null,
+    log: [detail, ...warnings].map((text) => ({ at, text })),
+    undo,
+  }
+}

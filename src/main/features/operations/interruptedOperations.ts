@@ -1,0 +1,153 @@
+// Operations that were interrupted by a crash or a quit. The next start lists them as stopped, along with their
+// effect on the cluster, so that the user can resume or undo them.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { describeInterruptedRecovery } from './interruptedRecovery.ts'
+import type { Operations } from './operations.ts'
+import type { UnfinishedOperation } from './operationJournal.ts'
+
+/** What an interrupted operation left in the cluster. `unknown` until the cluster state is available. */
+export type RemainingEffect =
+  | {
+      readonly detail: string
+      readonly undo: Operation['undo']
+      /** Additional lines for the log. */
+      readonly log?: readonly string[]
+    }
+  | 'nothing'
+  | 'unknown'
+
+/** Whether the operation pauses or drains a node. */
+export const emptiesNode = ({ action }: Operation): boolean =>
+  action.kind === 'node.drain' || action.kind === 'node.remove'
+
+/** @param state null if the cluster has not been opened yet */
+export function getRemainingEffect(operation: Operation, state: ClusterState | null): RemainingEffect {
+  const { action, target, undo } = operation
+  if (action.kind === 'swarm.restore' || action.kind === 'swarm.forceNew') {
+    return { ...describeInterruptedRecovery(operation), undo }
+  }
+  if (action.kind === 'app.deploy') return getDeployEffect(action, undo, state)
+  if (action.kind === 'alwaysOn.move')
+    return { detail: 'Rules stay on this computer unless the host confirms them', undo }
+  if (action.kind === 'service.exec')
+    return { detail: 'The command may still be running in its container', undo }
+  if (!emptiesNode(operation)) {
+    return { detail: 'The remaining steps were skipped', undo }
+  }
+  if (state?.synced !== true || state.problem !== null) return 'unknown'
+  const node = state.nodes.get(target.id ?? '')
+  if (node === undefined) return 'nothing'
+  const before = undo?.kind === 'node.availability' ? undo.availability : 'active'
+  // A removal demotes the node first, so what looks like a normal worker may be a lost manager.
+  const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
+  if (!isDemoted && node.availability === before && node.state === 'ready') return 'nothing'
+  // Omit `from`, so that the undo works whether the node was left paused or drained.
+  const restoreAvailability = { kind: 'node.availability', node: node.id, availability: before } as const
+  if (!isDemoted) return { detail: describeNodeState(node), undo: node.state === 'ready' ? restoreAvailability : null }
+  const promoted = { kind: 'node.role', node: node.id, role: 'manager', force: false } as const
+  const effect = node.availability === before && node.state === 'ready' ? '' : `; ${describeNodeState(node)}`
+  return {
+    detail: `${node.hostname} was a manager and is a worker now${effect}`,
+    undo: node.state === 'ready' ? promoted : null,
+  }
+}
+
+function getDeployEffect(
+  { app, commit }: ActionOf<'app.deploy'>,
+  undo: Operation['undo'],
+  state: ClusterState | null,
+): RemainingEffect {
+  if (state?.synced !== true || state.problem !== null) return 'unknown'
+  const service = [...state.services.values()].find(({ name }) => name === app)
+  if (service === undefined) return { detail: `${app} was not created`, undo: null }
+  const versions = readAppRecord(service.labels)?.versions ?? []
+  const now = versions.find(({ image }) => image === service.image)?.commit ?? 'another version'
+  return commit.startsWith(now)
+    ? { detail: `${app} was still updated to commit ${now}`, undo }
+    : { detail: `${app} is still running ${now}`, undo: null }
+}
+
+function describeNodeState({ hostname, availability, state }: SwarmNode): string {
+  if (state !== 'ready') return `${hostname} is ${state}, and still in the list of nodes`
+  if (availability === 'pause') return `${hostname} is still paused: it takes no new tasks`
+  return `${hostname} is still ${availability === 'drain' ? 'set to drain: it takes no tasks' : 'in the swarm'}`
+}
+
+/** @param at the ISO time of the current startup */
+export function toInterruptedOperation(
+  { operation, who, leftovers = [] }: UnfinishedOperation,
+  effect: Exclude<RemainingEffect, string>,
+  at: string,
+): Operation {
+  const message =
+    operation.state === 'running'
+      ? `This operation, started by ${who}, was interrupted when Swarmdeck exited.`
+      : `This operation, started by ${who}, was canceled when Swarmdeck quit.`
+  const error = new AppError('cancelled', [message, ...leftovers.map((each) => `${each}.`)].join(' '), {
+    hint:
+      effect.undo !== null || emptiesNode(operation) || operation.action.kind === 'swarm.backup'
+        ? 'Continue the operation, or undo its changes.'
+        : 'Check the current state, and run the operation again if it is incomplete.',
+    details: { cutOff: true, who },
+  })
+  return {
+    ...operation,
+    state: 'stopped',
+    detail: effect.detail,
+    steps: operation.steps.map((step) => {
+      if (step.state === 'running') return { ...step, state: 'skipped', detail: 'Interrupted' }
+      return step.state === 'waiting' ? { ...step, state: 'skipped', detail: 'Not begun' } : step
+    }),
+    error: error.toData(),
+    endedAt: at,
+    log: [`${error.message} ${effect.detail}.`, ...(effect.log ?? [])].map((text) => ({ at, text })),
+    undo: effect.undo,
+  }
+}
+
+export interface InterruptedDeps {
+  readonly unfinished: readonly UnfinishedOperation[]
+  readonly clusters: Pick<Clusters, 'snapshot' | 'onChange'>
+  readonly operations: Pick<Operations, 'addFinished' | 'clear'>
+}
+
+/**
+ * Lists each operation once its cluster state is known, and removes it after it has been undone or completed.
+ * @returns a function that stops watching
+ */
+export function reportInterrupted({ unfinished, clusters, operations }: InterruptedDeps): () => void {
+  const open = new Map(unfinished.map((each) => [each.operation.id, each]))
+  /** The undo action on offer, by operation id. */
+  const listed = new Map<string, Operation['undo']>()
+  if (open.size === 0) return () => {}
+  /** A node that was promoted again may still be drained, which needs a second undo. */
+  const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
+    listed.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
+  /** Undo becomes available when a node that was down is up again. */
+  const isBackUp = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
+    listed.get(id) === null && undo !== null
+  const check = (): void => {
+    for (const [id, each] of open) {
+      const effect = getRemainingEffect(each.operation, clusters.snapshot(each.operation.connectionId))
+      if (effect === 'unknown') continue
+      if (effect === 'nothing') {
+        open.delete(id)
+        operations.clear([id])
+      } else if (!listed.has(id) || isPartlyUndone(id, effect) || isBackUp(id, effect)) {
+        listed.set(id, effect.undo)
+        operations.addFinished(toInterruptedOperation(each, effect, new Date().toISOString()))
+        if (!emptiesNode(each.operation)) open.delete(id)
+      }
+    }
+    if (open.size === 0) stop()
+  }
+  const stop = clusters.onChange(check)
+  check()
+  return stop
+}

@@ -1,0 +1,98 @@
+// Swarmdeck is killed while a service is stopped, and later the node with that service's data is lost.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
+
+const image = 'registry.lab:5000/web:1.0'
+
+describe.skipIf(!canStartLab)('a service with a local volume, after a failure', () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let swarmdeck: LabInstance | null = null
+  const docker = async (...args: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...args)).trim()
+  const constraintsOf = (name: string): Promise<string> =>
+    docker(
+      'service',
+      'inspect',
+      '--format',
+      '{{range .Spec.TaskTemplate.Placement.Constraints}}{{.}} {{end}}',
+      name,
+    )
+  const tasksOf = (name: string): Promise<string> =>
+    docker(
+      'service',
+      'ps',
+      '--filter',
+      'desired-state=running',
+      '--format',
+      '{{.Node}} {{.CurrentState}}',
+      name,
+    )
+  const create = (name: string, node: string, ...flags: string[]): Promise<string> =>
+    docker(
+      'service',
+      'create',
+      '--name',
+      name,
+      '--stop-grace-period',
+      '100ms',
+      '--constraint',
+      `node.hostname==${node}`,
+      ...flags,
+      image,
+    )
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 2, managers: 1 })
+  })
+  afterAll(async () => {
+    await swarmdeck?.close()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('is started on its node by the next start of Swarmdeck, which then removes the constraint', async () => {
+    await create('ballast', 'node1', '--replicas', '3')
+    await create('app', 'node1', '--mount', 'type=volume,source=data,target=/data')
+    await docker('service', 'update', '-d', '--constraint-rm', 'node.hostname==node1', 'app')
+    const migration = {
+      kind: 'volume.migrate',
+      volume: 'data',
+      name: 'data-2',
+      options: {},
+      image,
+    } as const
+    const steps = { stop: 0, copy: 1 }
+    await killDuringStep(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
+    expect(await constraintsOf('app')).toMatch(/^node\.id==/)
+
+    swarmdeck = await startLabInstance(lab, folder)
+    await swarmdeck.preview(await swarmdeck.connect('node1'), { kind: 'service.restart', service: 'ballast' })
+    await eventually(async () => expect(await constraintsOf('app')).toBe(''), 90_000)
+    expect(await tasksOf('app')).toMatch(/^node1 Running/)
+  })
+
+  it('keeps its constraint while its node is down or removed, unless the loss is accepted', async () => {
+    const next = (swarmdeck ??= await startLabInstance(lab, folder))
+    const connection = await next.connect('node1')
+    await create('db', 'node2', '--mount', 'type=volume,source=db,target=/data')
+    await lab.exec('node2', 'docker', 'swarm', 'leave')
+    await eventually(async () => expect(await tasksOf('db')).toMatch(/^Pending/), 90_000)
+    const unpin: ActionInput = {
+      kind: 'service.edit',
+      service: 'db',
+      changes: [{ field: 'constraints', to: [] }],
+    }
+    await eventually(async () => {
+      expect((await next.preview(connection, unpin)).dataRisks).toHaveLength(1)
+    }, 90_000)
+    await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
+    await docker('node', 'rm', 'node2')
+    await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
+    expect((await next.runToEnd(connection, { ...unpin, acceptDataLoss: true })).state).toBe('converged')
+  })
+})

@@ -1,0 +1,96 @@
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import type { OperationStep } from '../../../shared/model/operation.ts'
+import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from '../cluster/journaledStepText.ts'
+import { describeInterruptedRecovery } from './interruptedRecovery.ts'
+
+const restore = { kind: 'swarm.restore', backup: 'b1' } as const
+const folder = '/var/lib/docker/swarm.before-restore-20260131T100000Z'
+/** The journal after the swarm data was replaced. `state` is that of the last step. */
+const journaledSteps = (state: OperationStep['state'], backupFolder: string | null = folder): OperationStep[] => [
+  { title: 'Put it in place, with the engine of node4 down', state: 'done', detail: replacedDetail(backupFolder) },
+  { title: 'Wait for the engine of node4', state: state === 'waiting' ? 'running' : 'done', detail: '' },
+  { title: onlyManagerTitle('node4'), state, detail: '' },
+]
+
+describe('an interrupted restore', () => {
+  it('rolls back automatically if the node was not the leader yet', () => {
+    const { detail, log } = describeInterruptedRecovery({ action: restore, steps: journaledSteps('waiting') })
+    expect(detail).toBe(
+      'node4 is unchanged, or rolls back automatically within a few minutes, unless it is the leader of the restored swarm by then',
+    )
+    expect(log[0]).toBe(
+      'If node4 has become the leader or was rebooted, restore the previous state manually:',
+    )
+    expect(log[2]).toContain('test -d swarm.before-restore-20260131T100000Z')
+  })
+
+  it('needs no action if the node is already the leader', () => {
+    expect(describeInterruptedRecovery({ action: restore, steps: journaledSteps('done') })).toEqual({
+      detail: 'node4 is the leader',
+      log: [],
+    })
+  })
+
+  it('explains how to continue or roll back if the outcome is unknown', () => {
+    const root = mkdtempSync(join(tmpdir(), 'a docker root '))
+    try {
+      const before = 'swarm.before-restore-20260131T100000Z'
+      const { detail, log } = describeInterruptedRecovery({
+        action: restore,
+        steps: journaledSteps('running', join(root, before)),
+      })
+      expect(detail).toBe('It is not known whether node4 is the leader')
+      expect(log[0]).toContain('offers to force a new cluster on node4')
+      expect(log[2]).toBe('sudo systemctl stop docker.socket docker.service')
+      for (const [name, content] of [
+        ['swarm', 'restored'],
+        [before, 'present'],
+      ] as const) {
+        mkdirSync(join(root, name))
+        writeFileSync(join(root, name, 'wal'), content)
+      }
+      const moving = (log[3] ?? '').replace(/^sudo /, '')
+      execFileSync('sh', ['-c', moving])
+      expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
+      expect(readdirSync(root).sort()).toEqual(['swarm', 'swarm.restored-20260131T100000Z'])
+      // After a rollback, manual or automatic, the command moves nothing.
+      expect(() => execFileSync('sh', ['-c', moving])).toThrow('Command failed')
+      expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
+    } finally {
+      rmSync(root, { recursive: true, force: true })
+    }
+  })
+
+  it('explains how to leave the restored swarm if the node was in no swarm before', () => {
+    expect(describeInterruptedRecovery({ action: restore, steps: journaledSteps('running', null) }).log.at(-1)).toBe(
+      'docker swarm leave --force',
+    )
+  })
+})
+
+it('an interrupted forced new cluster warns that the key may be unencrypted', () => {
+  const open: OperationStep = {
+    title: 'Open the key of node4 with the unlock key',
+    state: 'done',
+    detail: '',
+  }
+  const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
+  const action = { kind: 'swarm.forceNew' } as const
+  expect(describeInterruptedRecovery({ action, steps: [open, forcing] }).log.at(-1)).toBe(
+    'Until then, its key may be stored unencrypted on its disk.',
+  )
+  expect(describeInterruptedRecovery({ action, steps: [forcing] }).log).toHaveLength(1)
+})
+
+it('gives the manual command if Docker was started outside the swarm', () => {
+  const steps: OperationStep[] = [
+    { title: 'Start the engine of node4 in no swarm', state: 'done', detail: outsideSwarmDetail },
+    { title: onlyManagerTitle('node4'), state: 'running', detail: 'Asking node4 to go on alone' },
+  ]
+  const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
+  expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')
+})

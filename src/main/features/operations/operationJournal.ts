@@ -1,0 +1,98 @@
+// The `unfinished_operations` table journals multi-step operations while they run. After a crash, the next
+// start reports the remaining rows to the user.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import { operation, withoutCommandOutput, type Operation } from '../../../shared/model/operation.ts'
+import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+
+export interface UnfinishedOperation {
+  readonly operation: Operation
+  /** The user who started it. */
+  readonly who: string
+  /** Sentences about changes that the next start does not revert. */
+  readonly leftovers?: readonly string[]
+}
+
+/** Every function throws `store.failed` if SQLite fails. */
+export interface OperationJournal {
+  /** Saves the operation without its log, which may contain command output. */
+  note(operation: Operation, who: string, leftovers?: readonly string[]): void
+  /** Keeps an entry that still has recovery state. */
+  forget(id: string): void
+  /**
+   * Stores what is needed to finish an operation that must not stay half-done. The entry then outlives the operation and the
+   * process, until this is called with null.
+   */
+  setRecovery(id: string, state: object | null): void
+  /** `isForeign`: another running process owns the entry. */
+  recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
+  /** Entries whose process has exited, oldest first. */
+  abandoned(): UnfinishedOperation[]
+}
+
+const row = z.object({ who: z.string(), program: z.string(), at: z.string(), document: z.string() })
+const recoveryRow = row
+  .pick({ program: true, at: true })
+  .extend({ id: z.string(), connection_id: z.string(), recovery: z.string() })
+const storedOperation = operation.extend({ leftovers: z.array(z.string()).optional() })
+
+export function createOperationJournal(database: DatabaseSync, isAlive?: (pid: number) => boolean): OperationJournal {
+  const processId = createInstanceId()
+  return {
+    note: (entry, who, leftovers) =>
+      withStoreErrors('save an operation', () => {
+        database
+          .prepare(
+            `INSERT INTO unfinished_operations (id, connection_id, who, program, at, document) VALUES (?, ?, ?, ?, ?, ?)
+             ON CONFLICT (id) DO UPDATE SET program = excluded.program, document = excluded.document`,
+          )
+          .run(
+            entry.id,
+            entry.connectionId,
+            who,
+            processId,
+            entry.startedAt,
+            JSON.stringify({ ...withoutCommandOutput(entry), log: [], leftovers }),
+          )
+      }),
+    forget: (id) =>
+      withStoreErrors('delete an operation', () => {
+        database.prepare('DELETE FROM unfinished_operations WHERE id = ? AND recovery IS NULL').run(id)
+      }),
+    setRecovery: (id, state) =>
+      withStoreErrors('journal an operation', () => {
+        const update = database.prepare('UPDATE unfinished_operations SET recovery = ? WHERE id = ?')
+        const { changes } = writeDurably(database, () => update.run(state && JSON.stringify(state), id))
+        if (changes === 0 && state !== null) throw new Error('the operation has no journal entry')
+      }),
+    recoveries: () =>
+      withStoreErrors('read the journal of operations', () =>
+        database
+          .prepare('SELECT * FROM unfinished_operations WHERE recovery IS NOT NULL ORDER BY at')
+          .all()
+          .map((each) => recoveryRow.parse(each))
+          .map((each) => ({
+            id: each.id,
+            connectionId: each.connection_id,
+            state: JSON.parse(each.recovery) as unknown,
+            isForeign: each.program !== processId && !hasInstanceExited(each, processId, isAlive),
+          })),
+      ),
+    abandoned: () =>
+      withStoreErrors('read the interrupted operations', () =>
+        database
+          .prepare('SELECT who, program, at, document FROM unfinished_operations ORDER BY at')
+          .all()
+          .map((each) => row.parse(each))
+          .filter((each) => hasInstanceExited(each, processId, isAlive))
+          .flatMap(({ who, document }) => {
+            // Skip entries in the format of an older release.
+            const read = storedOperation.safeParse(JSON.parse(document))
+            if (!read.success) return []
+            const { leftovers, ...stored } = read.data
+            return [{ operation: stored, who, ...(leftovers && { leftovers }) }]
+          }),
+      ),
+  }
+}

@@ -1,0 +1,41 @@
+import { expect, it } from 'vitest'
+import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { describePublishedUrls } from './publishedUrls.ts'
+
+const port = (published: number) => ({ published, target: 80, protocol: 'tcp', mode: 'ingress' }) as const
+const nodes = [
+  sampleNode({ id: 'a', hostname: 'node1', address: '10.0.0.1' }),
+  sampleNode({ id: 'b', hostname: 'node2', address: '10.0.0.2' }),
+]
+const services = [
+  sampleService({ id: 's1', name: 'shop_web', stack: 'shop', ports: [port(8080)] }),
+  sampleService({ id: 's2', name: 'shop_api', stack: 'shop', ports: [port(8081)] }),
+  sampleService({ id: 's3', name: 'db' }),
+]
+const deploy = {
+  action: { kind: 'stack.deploy', stack: 'shop', plan: 'p' },
+  target: { kind: 'stack', id: null, name: 'shop' },
+} as const
+
+it('lists every port of a stack, and avoids nodes without the routing mesh', () => {
+  const state = sampleState({ nodes, services })
+  expect(describePublishedUrls(deploy, state)).toBe(
+    'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',
+  )
+  const lacking = { ...state, strains: [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const }
+  expect(describePublishedUrls(deploy, lacking)).toContain('http://10.0.0.2:8080')
+})
+
+it('returns null for a service without ports, and for actions other than deploys', () => {
+  const state = sampleState({ nodes, services })
+  const target = { kind: 'service', id: 's3', name: 'db' } as const
+  expect(
+    describePublishedUrls(
+      { action: { kind: 'service.edit', service: 'db', changes: [], withRegistryAuth: false }, target },
+      state,
+    ),
+  ).toBeNull()
+  expect(
+    describePublishedUrls({ ...deploy, action: { kind: 'stack.remove', stack: 'shop', volumes: [] } }, state),
+  ).toBeNull()
+})

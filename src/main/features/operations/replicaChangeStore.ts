@@ -1,0 +1,69 @@
+// The `second_tasks` table journals temporary replica counts, so that they can be restored after a crash.
+// For example, a drain adds a second replica, and a volume migration stops the services that write to it.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+
+export interface ReplicaChange {
+  readonly id: string
+  readonly name: string
+  /** The original and the temporary replica count. */
+  readonly from: number
+  readonly to: number
+}
+
+export interface AbandonedReplicaChange extends ReplicaChange {
+  readonly connectionId: string
+}
+
+/** Every function throws `store.failed` if SQLite fails. */
+export interface ReplicaChangeStore {
+  save(connectionId: string, change: ReplicaChange): void
+  remove(connectionId: string, serviceId: string): void
+  /** Entries whose process has exited. */
+  abandoned(): AbandonedReplicaChange[]
+}
+
+const row = z.object({
+  connection_id: z.string(),
+  service_id: z.string(),
+  service: z.string(),
+  usual: z.number(),
+  raised: z.number(),
+  program: z.string(),
+  at: z.string(),
+})
+
+export function createReplicaChangeStore(database: DatabaseSync, isAlive?: (pid: number) => boolean): ReplicaChangeStore {
+  const processId = createInstanceId()
+  return {
+    save: (connectionId, { id, name, from, to }) =>
+      withStoreErrors('save a temporary replica count', () => {
+        database
+          .prepare('INSERT OR REPLACE INTO second_tasks VALUES (?, ?, ?, ?, ?, ?, ?)')
+          .run(connectionId, id, name, from, to, processId, new Date().toISOString())
+      }),
+    remove: (connectionId, serviceId) =>
+      withStoreErrors('delete a temporary replica count', () => {
+        database
+          .prepare('DELETE FROM second_tasks WHERE connection_id = ? AND service_id = ?')
+          .run(connectionId, serviceId)
+      }),
+    abandoned: () =>
+      withStoreErrors('read the temporary replica counts', () =>
+        database
+          .prepare('SELECT * FROM second_tasks ORDER BY at')
+          .all()
+          .map((each) => row.parse(each))
+          .filter((each) => hasInstanceExited(each, processId, isAlive))
+          .map((each) => ({
+            connectionId: each.connection_id,
+            id: each.service_id,
+            name: each.service,
+            from: each.usual,
+            to: each.raised,
+          })),
+      ),
+  }
+}

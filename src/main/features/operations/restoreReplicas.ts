@@ -1,0 +1,69 @@
+// After a crash, restores replica counts that an action had changed temporarily: removes a drain's extra
+// replicas and restarts services that a migration stopped. Each restore is a normal, audited operation.
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { Log } from '../../core/deps.ts'
+import type { Operations } from './operations.ts'
+import type { AbandonedReplicaChange, ReplicaChangeStore } from './replicaChangeStore.ts'
+
+export interface RestoreReplicasDeps {
+  readonly store: ReplicaChangeStore
+  readonly clusters: Pick<Clusters, 'snapshot' | 'onChange'>
+  readonly operations: Pick<Operations, 'run'>
+  readonly log: Log
+  readonly caller: Caller
+}
+
+/**
+ * Restores each service once its cluster state is known. Skips services that someone else has scaled since.
+ * Failures are retried at the next start.
+ * @returns a function that stops watching
+ */
+export function restoreReplicas({ store, clusters, operations, log, caller }: RestoreReplicasDeps): () => void {
+  let pending: readonly AbandonedReplicaChange[] = store.abandoned()
+  if (pending.length === 0) return () => {}
+  const check = (): void => {
+    const seen = pending.filter(({ connectionId, id }) => replicasOf(connectionId, id) !== null)
+    if (seen.length === 0) return
+    pending = pending.filter((each) => !seen.includes(each))
+    if (pending.length === 0) stop()
+    for (const each of seen) void restore(each)
+  }
+  const stop = clusters.onChange(check)
+  check()
+  return stop
+
+  /** Null if the service is unknown so far, or is no longer replicated. */
+  function replicasOf(connectionId: string, serviceId: string): number | null {
+    const mode = clusters.snapshot(connectionId)?.services.get(serviceId)?.mode
+    return mode?.kind === 'replicated' ? mode.replicas : null
+  }
+
+  async function restore(change: AbandonedReplicaChange): Promise<void> {
+    const { connectionId, id, name, from, to } = change
+    try {
+      if (replicasOf(connectionId, id) === to) {
+        log('info', 'Restoring the replica count that an interrupted operation changed', {
+          connectionId,
+          service: name,
+        })
+        await operations.run(
+          connectionId,
+          { kind: 'service.scale', service: id, replicas: from, from: to },
+          caller,
+        )
+      }
+      store.remove(connectionId, id)
+    } catch (error) {
+      log('warn', 'Could not restore the replica count that an interrupted operation changed', {
+        connectionId,
+        service: name,
+        error: String(error),
+      })
+      const wasChangedElsewhere =
+        error instanceof AppError && (error.code === 'engine.conflict' || error.code === 'engine.notFound')
+      if (wasChangedElsewhere) store.remove(connectionId, id)
+    }
+  }
+}

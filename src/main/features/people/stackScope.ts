@@ -1,0 +1,160 @@
+// Decides which services, tasks, secrets, configs, networks and volumes a stack-scoped token can access.
+import type { ResourceKind } from '../../../shared/access/access.ts'
+import { AppError, assertNever } from '../../../shared/errors.ts'
+import type { Volume } from '../../../shared/model/volume.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import {
+  isIn,
+  canUseResource,
+  ownersByBase,
+  ownersOf,
+  type OwnStacks,
+  type StackResource,
+  type StackResources,
+} from '../../../shared/access/stackScope.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { listNetworks } from '../../core/state/read/networks.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { normalizeTask } from '../../core/state/records/taskRecord.ts'
+import { inspectService } from '../../core/state/read/services.ts'
+import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { inspectTask } from '../tasks/index.ts'
+
+export interface StackScopeDeps {
+  readonly clusters: Pick<Clusters, 'engine' | 'get' | 'snapshot'>
+  /** Lists the volumes of all reachable nodes. */
+  readonly volumes: (connectionId: string, signal: AbortSignal) => Promise<readonly Volume[]>
+  /** Returns a resource's cluster and related objects, or nothing if it does not exist. */
+  readonly findResource: (
+    kind: ResourceKind,
+    id: string,
+  ) => { readonly connectionId?: string; readonly parts: StackResources } | null | undefined
+}
+
+type ObjectKind = Exclude<StackResource['kind'], ResourceKind | 'stack'>
+interface OwnedObject {
+  readonly name: string
+  readonly owners: readonly { readonly stack: string | null }[]
+}
+
+const objectKinds: readonly string[] = [
+  'service',
+  'task',
+  'secret',
+  'config',
+  'network',
+  'volume',
+] satisfies ObjectKind[]
+const isObject = (kind: StackResource['kind']): kind is ObjectKind => objectKinds.includes(kind)
+
+export function createStackScope(stacks: readonly string[], { clusters, volumes, findResource }: StackScopeDeps): OwnStacks {
+  const scope = { names: new Set(stacks) }
+  /** Objects that this token changed. It must see the result even if their names lack the stack prefix. */
+  const changed = new Set<string>()
+
+  function isInScope(connectionId: string | null, { kind, id }: StackResource): boolean {
+    if (kind === 'stack') return scope.names.has(id)
+    if (!isObject(kind)) {
+      const found = findResource(kind, id)
+      // Let the handler report that it does not exist.
+      return !found || has(found.connectionId ?? connectionId, found.parts)
+    }
+    const state = connectionId === null ? null : clusters.snapshot(connectionId)
+    if (state === null) return false
+    const { byName, stacks: existingStacks } = indexOf(state.services)
+    const service = kind === 'service' ? (state.services.get(id) ?? byName.get(id)) : undefined
+    if (service !== undefined) return isIn(scope, service)
+    const network =
+      kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
+    if (network !== undefined) return isIn(scope, network)
+    if (changed.has(`${connectionId} ${kind} ${id}`)) return true
+    // `shop_eu_web` may belong to a stack `shop_eu` that was removed or is not in the cluster state yet.
+    if (kind === 'service' || kind === 'network') return scope.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
+    // Names such as `shop_db_password` are common, so the longest matching stack name wins.
+    for (let end = id.lastIndexOf('_'); end > 0; end = id.lastIndexOf('_', end - 1)) {
+      const stack = id.slice(0, end)
+      if (scope.names.has(stack) || existingStacks.has(stack)) return scope.names.has(stack)
+    }
+    return false
+  }
+  const has: OwnStacks['has'] = (connectionId, targets) =>
+    targets?.every((part) => isInScope(connectionId, part)) ?? false
+
+  /** Queries Docker, because the cluster state can be seconds old. Resolves names the same way as the handlers. */
+  async function readOwners(
+    connectionId: string,
+    kind: ObjectKind,
+    id: string,
+    signal: AbortSignal,
+  ): Promise<OwnedObject | null> {
+    const engine = await clusters.engine(connectionId, signal)
+    const pick = <T extends { readonly id: string; readonly name: string }>(all: readonly T[]) =>
+      all.find((each) => each.id === id) ?? all.find(({ name }) => name === id)
+    switch (kind) {
+      case 'service': {
+        const service = normalizeService(await inspectService(engine, id, signal))
+        return { name: service.name, owners: [service] }
+      }
+      case 'task': {
+        const unnamed = { service: () => undefined, nodeName: () => undefined }
+        const task = normalizeTask(await inspectTask(engine, id, signal), unnamed)
+        return task && readOwners(connectionId, 'service', task.serviceId, signal)
+      }
+      case 'secret':
+      case 'config': {
+        const all = await listObjects(engine, kind, signal)
+        const found = pick(all)
+        return found ? { name: found.name, owners: ownersByBase(all).get(found.base) ?? [] } : null
+      }
+      case 'network': {
+        const found = pick(await listNetworks(engine, signal))
+        if (found === undefined) return null
+        const { services } = await clusters.get(connectionId).feed.synced(signal)
+        const users = [...services.values()].filter(
+          ({ networks }) => networks.includes(found.id) || networks.includes(found.name),
+        )
+        return { name: found.name, owners: ownersOf(found, users) }
+      }
+      case 'volume': {
+        const found = (await volumes(connectionId, signal)).find(({ name }) => name === id)
+        return found ? { name: found.name, owners: ownersOf(found, found.services) } : null
+      }
+      default:
+        return assertNever(kind)
+    }
+  }
+
+  const check: OwnStacks['check'] = async (connectionId, targets, intent, signal) => {
+    for (const { kind, id } of new Map(targets.map((part) => [`${part.kind} ${part.id}`, part])).values()) {
+      if (kind === 'stack' && !scope.names.has(id))
+        throw new AppError('access.denied', `Your token does not have access to the stack ${id}.`, {
+          hint: `It is limited to ${stacks.join(', ')}. An admin can create another token.`,
+        })
+      const missing = new AppError('engine.notFound', `There is no ${kind} ${id} in your stacks.`)
+      if (!isObject(kind)) {
+        if (isInScope(connectionId, { kind, id })) continue
+        throw missing
+      }
+      if (connectionId === null) throw missing
+      // Missing objects and objects of other stacks get the same error.
+      const found = await readOwners(connectionId, kind, id, signal).catch((error: unknown) => {
+        if (error instanceof AppError && error.code === 'engine.notFound') return null
+        throw error
+      })
+      if (found === null || !canUseResource(scope, found.owners, 'see')) throw missing
+      if (!canUseResource(scope, found.owners, intent))
+        throw new AppError('access.denied', `The ${kind} ${found.name} is shared outside your stacks.`, {
+          hint: 'Ask someone with access to all stacks to change it.',
+        })
+      if (intent === 'change')
+        changed.add(`${connectionId} ${kind} ${found.name}`).add(`${connectionId} ${kind} ${id}`)
+    }
+  }
+  return { ...scope, has, check }
+}
+
+const indexOf = memoize((services: ClusterState['services']) => ({
+  byName: new Map([...services.values()].map((each) => [each.name, each])),
+  stacks: new Set([...services.values()].map(({ stack }) => stack)),
+}))

@@ -1,0 +1,231 @@
+// Reads the Docker CLI's registry credentials on this computer the same way as the CLI: from
+// DOCKER_AUTH_CONFIG, ~/.docker/config.json and credential helpers.
+import { join } from 'node:path'
+import { z } from 'zod'
+import { normalizeRegistry } from '../../../shared/model/registry.ts'
+import type { AppDeps } from '../../core/deps.ts'
+import { tryParseJson } from '../../core/platform/tryParseJson.ts'
+import { isProgramMissing, runProcess, type ProcessResult } from '../../core/platform/processes.ts'
+import { readTextFile } from '../../core/platform/textFiles.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+
+const text = z.string().nullish()
+const configFile = z.looseObject({
+  auths: z
+    .record(
+      z.string(),
+      z.looseObject({ auth: text, username: text, password: text, identitytoken: text, registrytoken: text }),
+    )
+    .nullish(),
+  credsStore: text,
+  credHelpers: z.record(z.string(), z.string()).nullish(),
+})
+type ConfigFile = z.infer<typeof configFile>
+
+const dockerHub = 'https://index.docker.io/v1/'
+
+/** Describes stored credentials without their secret. */
+export interface DockerCredentialEntry {
+  /** Empty if the default helper failed to list its registries. */
+  readonly server: string
+  readonly username: string
+  readonly source: 'dockerConfig' | 'helper'
+  /** The helper's name, the path of config.json, or the environment variable. */
+  readonly from: string
+  /** Why the helper failed, as a clause. Null if it did not fail. */
+  readonly trouble: string | null
+}
+
+export interface CredentialLookup {
+  readonly login: RegistryAuthConfig | null
+  /** Why the helper failed, as a clause. Null if it did not fail. */
+  readonly trouble: string | null
+}
+
+/** Nothing is cached, and credentials are never logged. */
+export interface DockerCredentials {
+  /** @param server as written in image names, such as `docker.io` or `registry.example.com:5000` */
+  get(server: string): Promise<CredentialLookup>
+  /** Sorted by server. */
+  list(): Promise<readonly DockerCredentialEntry[]>
+}
+
+/** Docker Hub authenticates under its legacy index address. */
+export const toAuthAddress = (server: string): string => (server === 'docker.io' ? dockerHub : server)
+
+export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
+  const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
+  // Contains a config.json. The CLI reads only its `auths`, which take precedence over the file's.
+  const variable = 'DOCKER_AUTH_CONFIG'
+  const envConfig = parseConfig(deps.env[variable] ?? '')
+  return {
+    get: async (server) => {
+      const fromEnv = envConfig === null ? null : fromFile(envConfig, server)
+      if (fromEnv !== null) return { login: fromEnv, trouble: null }
+      const config = await readConfig(path)
+      if (config === null) return { login: null, trouble: null }
+      const helper = entryOf(config.credHelpers, server)?.[1] ?? config.credsStore
+      return helper ? fromHelper(helper, server, deps) : { login: fromFile(config, server), trouble: null }
+    },
+    list: async () => {
+      const config = (await readConfig(path)) ?? {}
+      const { credHelpers, credsStore } = config
+      const [single, all] = await Promise.all([
+        Promise.all(Object.entries(credHelpers ?? {}).map(([key, helper]) => listRegistryHelperEntry(key, helper, deps))),
+        credsStore ? listHelperEntries(credsStore, deps) : listFileEntries(config, path),
+      ])
+      const found = new Map<string, DockerCredentialEntry>()
+      const fromEnv = envConfig === null ? [] : listFileEntries(envConfig, variable)
+      for (const each of [...fromEnv, ...single.flat(), ...all])
+        if (!found.has(each.server)) found.set(each.server, each)
+      return [...found.values()].sort((a, b) => a.server.localeCompare(b.server, 'en'))
+    },
+  }
+}
+
+async function listRegistryHelperEntry(key: string, helper: string, deps: HelperDeps): Promise<DockerCredentialEntry[]> {
+  const server = normalizeRegistry(key)
+  const { login, trouble } = await fromHelper(helper, server, deps)
+  if (login === null && trouble === null) return []
+  return [{ server, username: login?.username ?? '', source: 'helper', from: helper, trouble }]
+}
+
+async function listHelperEntries(helper: string, deps: HelperDeps): Promise<DockerCredentialEntry[]> {
+  const { value, trouble } = await listHelper(helper, deps)
+  const common = { source: 'helper', from: helper, trouble } as const
+  if (trouble !== null) return [{ server: '', username: '', ...common }]
+  return (
+    Object.entries(value ?? {})
+      // Docker Desktop stores its own tokens next to the credentials.
+      .filter(([key]) => key !== '' && !/\/(?:access|refresh)-token\/?$/.test(key))
+      .map(([key, username]) => ({
+        server: normalizeRegistry(key),
+        username: username === '<token>' ? '' : username,
+        ...common,
+      }))
+  )
+}
+
+function listFileEntries(config: ConfigFile, from: string): DockerCredentialEntry[] {
+  return Object.keys(config.auths ?? {}).flatMap((key): DockerCredentialEntry[] => {
+    const server = normalizeRegistry(key)
+    const login = server === '' ? null : fromFile(config, server)
+    return login === null
+      ? []
+      : [{ server, username: login.username ?? '', source: 'dockerConfig', from, trouble: null }]
+  })
+}
+
+async function fromHelper(helper: string, server: string, deps: HelperDeps): Promise<CredentialLookup> {
+  const serveraddress = toAuthAddress(server)
+  const { value, trouble } = await getFromHelper(helper, serveraddress, deps)
+  if (value === null) return { login: null, trouble }
+  const { username, secret } = value
+  return {
+    login:
+      username === '<token>'
+        ? { identitytoken: secret, serveraddress }
+        : { username, password: secret, serveraddress },
+    trouble: null,
+  }
+}
+
+/** Returns null if the file is missing or invalid. */
+const readConfig = async (path: string): Promise<ConfigFile | null> =>
+  parseConfig((await readTextFile(path)) ?? '')
+
+/** Returns null for a config that Docker would reject. */
+const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(tryParseJson(json)).data ?? null
+
+/** Prefers the key that Docker itself writes, then any other name for the same registry. */
+function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
+  const all = Object.entries(entries ?? {})
+  return (
+    all.find(([key]) => key === toAuthAddress(server)) ?? all.find(([key]) => normalizeRegistry(key) === server)
+  )
+}
+
+function fromFile({ auths }: ConfigFile, server: string): RegistryAuthConfig | null {
+  const entry = entryOf(auths, server)?.[1]
+  if (entry === undefined) return null
+  const decoded = entry.auth ? Buffer.from(entry.auth, 'base64').toString() : ''
+  const colon = decoded.indexOf(':')
+  const username = colon === -1 ? entry.username : decoded.slice(0, colon)
+  const password = colon === -1 ? entry.password : decoded.slice(colon + 1).replace(/\0+$/, '')
+  const login = {
+    ...(username ? { username } : {}),
+    ...(password ? { password } : {}),
+    ...(entry.identitytoken ? { identitytoken: entry.identitytoken } : {}),
+    ...(entry.registrytoken ? { registrytoken: entry.registrytoken } : {}),
+  }
+  return Object.keys(login).length === 0 ? null : { ...login, serveraddress: toAuthAddress(server) }
+}
+
+// Credential helpers are programs named docker-credential-NAME. A helper that hangs, fails or is missing is
+// reported with the reason. Having no credentials for a server is not a failure.
+
+interface HelperDeps extends Pick<AppDeps, 'homeDir' | 'env'> {
+  /** Defaults to 10 s. */
+  readonly timeoutMs?: number
+}
+
+/** `value` is null if nothing was found. If the helper failed, `trouble` gives the reason as a clause. */
+interface HelperResult<T> {
+  readonly value: T | null
+  readonly trouble: string | null
+}
+
+interface HelperCredentials {
+  /** `<token>` if the secret is an identity token. */
+  readonly username: string
+  readonly secret: string
+}
+
+const getResponse = z.looseObject({ Username: z.string(), Secret: z.string() })
+/** Usernames by server. */
+const listResponse = z.record(z.string(), z.string())
+
+async function getFromHelper(name: string, server: string, deps: HelperDeps): Promise<HelperResult<HelperCredentials>> {
+  const { value, trouble } = await runHelper(name, 'get', server, deps, getResponse)
+  // Some helpers return an empty secret instead of a not-found error.
+  if (value === null || value.Secret === '') return { value: null, trouble }
+  return { value: { username: value.Username, secret: value.Secret }, trouble: null }
+}
+
+const listHelper = (
+  name: string,
+  deps: HelperDeps,
+): Promise<HelperResult<Readonly<Record<string, string>>>> => runHelper(name, 'list', '', deps, listResponse)
+
+async function runHelper<T>(
+  name: string,
+  verb: 'get' | 'list',
+  input: string,
+  deps: HelperDeps,
+  schema: z.ZodType<T>,
+): Promise<HelperResult<T>> {
+  // The name becomes part of a program name, so allow only safe characters.
+  if (!/^[A-Za-z0-9._-]+$/.test(name)) return { value: null, trouble: 'the helper name is invalid' }
+  const program = `docker-credential-${name}`
+  const timeoutMs = deps.timeoutMs ?? 10_000
+  let result: ProcessResult
+  try {
+    result = await runProcess([program, verb], { env: deps.env, input, timeoutMs })
+  } catch (error) {
+    const trouble = isProgramMissing(error)
+      ? `${program} is not installed on this computer`
+      : `${program} cannot be started`
+    return { value: null, trouble }
+  }
+  if (result.stopped)
+    return { value: null, trouble: `${program} did not respond within ${timeoutMs / 1000} s` }
+  if (result.code === 0) {
+    const parsed = schema.safeParse(tryParseJson(result.stdout))
+    return parsed.success
+      ? { value: parsed.data, trouble: null }
+      : { value: null, trouble: `${program} returned an invalid response` }
+  }
+  const [message = ''] = `${result.stdout}\n${result.stderr}`.trim().split(/\r?\n/, 1)
+  const isNotFound = /credentials not found|not found in native keychain|no credentials/i.test(message)
+  return { value: null, trouble: isNotFound ? null : `${program} failed: ${message.slice(0, 200)}` }
+}

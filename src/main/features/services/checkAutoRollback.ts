@@ -1,0 +1,46 @@
+// Checks whether a failed unattended update would roll back automatically, and suggests a fix if not.
+import { getPath, numberOf } from '../../../shared/util/json.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ServiceContext } from './serviceContext.ts'
+import { specFacts } from './specFacts.ts'
+
+const SECOND_NS = 1e9
+/** Most programs that fail after startup do so within this time. */
+const MIN_MONITOR_NS = 30 * SECOND_NS
+const DEFAULT_MONITOR_NS = 60 * SECOND_NS
+
+export function checkAutoRollback({
+  service: { name },
+  raw,
+}: Pick<ServiceContext, 'raw'> & {
+  readonly service: Pick<ServiceContext['service'], 'name'>
+}): NonNullable<ActionPreview['unattended']> {
+  const { onFailure, monitorNs } = specFacts(raw.Spec).update
+  const check = getPath(raw.Spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
+  const unhealthyAfterNs =
+    check === undefined
+      ? 0
+      : numberOf(getPath(check, 'StartPeriod')) +
+        (numberOf(getPath(check, 'Interval')) || 30 * SECOND_NS) * (numberOf(getPath(check, 'Retries')) || 3)
+  const needed = Math.max(MIN_MONITOR_NS, unhealthyAfterNs)
+  if (onFailure === 'rollback' && monitorNs >= needed) return []
+  const to = Math.max(DEFAULT_MONITOR_NS, monitorNs, Math.ceil(unhealthyAfterNs / SECOND_NS + 10) * SECOND_NS)
+  return [
+    {
+      text:
+        onFailure === 'rollback'
+          ? `${name} is monitored for only ${Math.round(monitorNs / SECOND_NS)} s after an update. A version that fails later is not rolled back.`
+          : `${name} does not roll back automatically if a new version fails.`,
+      action: {
+        kind: 'service.edit',
+        service: name,
+        changes: [
+          { field: 'update.onFailure', to: 'rollback' },
+          { field: 'update.monitorNs', to },
+        ],
+        withRegistryAuth: false,
+        stackFile: true,
+      },
+    },
+  ]
+}

@@ -1,0 +1,99 @@
+// Describes the effects of a rolling update for previews.
+import { isJob } from '../../../shared/model/service.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { liveTasks, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
+import type { ChangePolicy } from './specFacts.ts'
+
+export function describeRollingUpdate(context: ServiceContext, policy: ChangePolicy): Consequence[] {
+  const { service, tasks } = context
+  const count = liveTasks(tasks).length
+  if (isJob(service)) {
+    return [consequence('busy', 'The job runs again from the start.')]
+  }
+  if (count === 0) return [consequence('idle', 'No tasks are running, so nothing restarts.')]
+  const startFirst = policy.order === 'start-first'
+  return [
+    consequence(
+      'busy',
+      `${pluralize(count, 'task')} ${count === 1 ? 'restarts' : 'restart'}${formatPace(count, policy)}.`,
+      describeOrder(),
+    ),
+    ...(causesDowntime(count, policy)
+      ? [consequence('warn', 'The service is unavailable during the update.', describeDowntime())]
+      : []),
+    ...(startFirst ? checkStartFirstCapacity(context) : []),
+    describeFailureAction(policy),
+  ]
+
+  function describeOrder(): string {
+    return startFirst
+      ? 'Each new task starts before the old one stops, so there must be capacity for both.'
+      : 'Each old task stops before the new one starts.'
+  }
+  function describeDowntime(): string {
+    const ports = formatPublishedPorts(service.ports)
+    const where = ports.length === 0 ? '' : ` on ${formatList(ports)}`
+    return `All old tasks stop before the first new task starts. The service does not respond${where} until then.`
+  }
+}
+
+function checkStartFirstCapacity({ service, clusterTasks, services, nodes }: ServiceContext): Consequence[] {
+  const rejections = findStartFirstObstacles(service, clusterTasks, services, [...nodes.values()])
+  if (rejections === null) return []
+  return [
+    consequence(
+      'bad',
+      `The update cannot finish: no node can run a new task while the old one is running.`,
+      `${formatList(rejections.map(({ why }) => why))}. Set the update order to stop-first (docker service update --update-order stop-first ${service.name}).`,
+    ),
+  ]
+}
+
+/** For example, `, one at a time; about 40 s`. */
+export function formatPace(count: number, policy: ChangePolicy): string {
+  const batchSize = getBatchSize(count, policy)
+  const batches =
+    batchSize === count ? (count === 1 ? '' : ', all at once') : `, ${batchSize === 1 ? 'one' : batchSize} at a time`
+  return `${batches}; ${estimateDuration(Math.ceil(count / batchSize), policy)}`
+}
+
+/** True if all old tasks stop before any new task starts. */
+export const causesDowntime = (count: number, policy: ChangePolicy): boolean =>
+  policy.order !== 'start-first' && getBatchSize(count, policy) === count
+
+const getBatchSize = (count: number, { parallelism }: ChangePolicy): number =>
+  parallelism === 0 ? count : Math.min(parallelism, count)
+
+function describeFailureAction({ onFailure: action }: ChangePolicy): Consequence {
+  switch (action) {
+    case 'pause':
+      return consequence(
+        'ok',
+        'If new tasks fail, the update pauses.',
+        'Tasks that have not been replaced keep running until you resume or roll back.',
+      )
+    case 'rollback':
+      return consequence('ok', 'If new tasks fail, Docker rolls back automatically.')
+    case 'continue':
+      return consequence(
+        'warn',
+        'If new tasks fail, the update continues anyway.',
+        'The service’s failure action is set to continue.',
+      )
+    default:
+      throw new AppError('internal', 'Unknown failure action.')
+  }
+}
+
+/** An estimate of the time to stop and start a task. Only the delay and monitor periods are known exactly. */
+const SECONDS_PER_BATCH = 8
+
+function estimateDuration(batchCount: number, { delayNs, monitorNs }: ChangePolicy): string {
+  const seconds = batchCount * SECONDS_PER_BATCH + ((batchCount - 1) * delayNs + monitorNs) / 1e9
+  if (seconds < 90) return `about ${Math.max(10, Math.round(seconds / 10) * 10)} s`
+  if (seconds < 90 * 60) return `about ${Math.round(seconds / 60)} min`
+  return `about ${Math.round(seconds / 3600)} h`
+}

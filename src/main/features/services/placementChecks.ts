@@ -1,0 +1,93 @@
+// Finds services that no node can run because of constraints, platform, plugins or reservations.
+import type { PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { findStartFirstObstacles, findPlacementFailure, type Placeable, type PlacementFailure } from '../../../shared/swarm/placement.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { specFacts } from './specFacts.ts'
+import { publishedPorts } from './portConflicts.ts'
+
+function toPlaceable(name: string, spec: Json, id = name): Placeable {
+  const { constraints, needs } = specFacts(spec)
+  const ports = publishedPorts(name, spec).map(({ port, host }) => {
+    const [published = '', protocol = ''] = port.split('/')
+    return { published: Number(published), protocol, mode: host ? 'host' : 'ingress' } as const
+  })
+  return { id, name, ports, constraints: [...constraints], needs }
+}
+
+/** The nodes that could run a task of this service, ignoring their current load. */
+export function findEligibleNodes(name: string, spec: Json, nodes: readonly SwarmNode[]): SwarmNode[] {
+  const service = toPlaceable(name, spec)
+  return nodes.filter((node) => findPlacementFailure(node, service) === null)
+}
+
+export function findUnschedulable(
+  services: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  nodes: readonly SwarmNode[],
+): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const service = toPlaceable(name, spec)
+    const rejections = nodes.flatMap((node) => findPlacementFailure(node, service) ?? [])
+    if (nodes.length === 0 || rejections.length < nodes.length) return []
+    return [
+      {
+        severity: 'warning' as const,
+        code: 'plan.noNodeFits',
+        message: `No node can run ${name}: ${formatReasons(rejections)}.`,
+        hint: hintOf(rejections),
+        item: name,
+        place: null,
+      },
+    ]
+  })
+}
+
+/** Finds start-first updates that would hang because the old task holds resources that the new task needs. */
+export function findBlockedStartFirst(
+  wanted: ReadonlyArray<{
+    readonly name: string
+    readonly spec: Json
+    readonly live: { readonly id: string } | null
+  }>,
+  items: readonly PlanItem[],
+  state: ClusterState,
+): PlanFinding[] {
+  const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
+  return wanted.flatMap(({ name, spec, live }) => {
+    if (live === null || !restarting.has(name)) return []
+    if (specFacts(spec).update.order !== 'start-first') return []
+    const service = toPlaceable(name, spec, live.id)
+    const rejections = findStartFirstObstacles(service, [...state.tasks.values()], state.services, [
+      ...state.nodes.values(),
+    ])
+    if (rejections === null) return []
+    return [
+      {
+        severity: 'warning' as const,
+        code: 'plan.startFirst',
+        message: `The update of ${name} cannot finish: with start-first, the old and new tasks must run at the same time, but ${formatReasons(rejections)}.`,
+        hint: 'Set update_config.order to stop-first.',
+        item: name,
+        place: null,
+      },
+    ]
+  })
+}
+
+/** Lists each kind of reason once, using the first affected node as the example. */
+function formatReasons(rejections: readonly PlacementFailure[]): string {
+  const kinds = Map.groupBy(rejections, ({ obstacle }) => obstacle)
+  return formatList(
+    [...kinds.values()].map(
+      ([first, ...more]) =>
+        `${first?.why ?? ''}${more.length === 0 ? '' : ` (the same on ${more.length} more ${more.length === 1 ? 'node' : 'nodes'})`}`,
+    ),
+  )
+}
+
+const hintOf = (rejections: readonly PlacementFailure[]): string =>
+  rejections.some(({ obstacle }) => obstacle === 'constraints')
+    ? 'Add a matching label to a node, or change the constraint. The tasks stay pending until then.'
+    : 'The tasks stay pending until a node is eligible.'

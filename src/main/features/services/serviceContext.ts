@@ -1,0 +1,70 @@
+// The input for service previews: the service as Docker reports it now, plus the live cluster state.
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { listTasksOf } from '../../core/state/read/tasksByService.ts'
+import { type RawService, readService } from '../../core/state/read/rawService.ts'
+import { commandLine, type Action } from '../../../shared/actions/index.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+
+export interface ServiceContext {
+  readonly service: Service
+  readonly raw: RawService
+  /** Includes stopped tasks that are still in the task history. */
+  readonly tasks: readonly Task[]
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly strains?: NonNullable<ClusterState['pressures']>
+  /** All services, for detecting port and name conflicts. */
+  readonly services: ReadonlyMap<string, Service>
+  /** The tasks of all services, for calculating each node's free capacity. */
+  readonly clusterTasks: readonly Task[]
+}
+
+export const liveTasks = (tasks: readonly Task[]): Task[] => tasks.filter(isLive)
+export const isLive = ({ phase }: Pick<Task, 'phase'>): boolean =>
+  phase === 'running' || phase === 'starting' || phase === 'pending'
+
+/** For example, `web.1 on node2`. */
+export const formatTaskLocation = (task: Task, nodes: ReadonlyMap<string, SwarmNode>): string => {
+  const node = task.nodeId === null ? undefined : nodes.get(task.nodeId)?.hostname
+  return node === undefined ? task.name : `${task.name} on ${node}`
+}
+
+/** For example, `8080/tcp`. */
+export const formatPublishedPorts = (ports: Service['ports']): string[] =>
+  ports.filter(({ published }) => published !== null).map((port) => `${port.published}/${port.protocol}`)
+
+/** GET /services/{id}, GET /tasks. Errors: `engine.notFound`. */
+export async function loadServiceContext(
+  engine: Engine,
+  state: ClusterState,
+  reference: string,
+  signal: AbortSignal,
+): Promise<ServiceContext> {
+  const raw = await readService(engine, reference, signal)
+  const service = state.services.get(raw.ID) ?? normalizeService(raw)
+  const tasks = await listTasksOf(engine, [service], state.nodes, signal)
+  return {
+    service,
+    raw,
+    tasks: tasks.get(service.id) ?? [],
+    nodes: state.nodes,
+    strains: state.pressures ?? [],
+    services: state.services,
+    clusterTasks: [...state.tasks.values()],
+  }
+}
+
+/** The equivalent commands use the service's name, even if the action refers to it by ID. */
+export async function previewServiceAction(
+  action: Extract<Action, { kind: `service.${string}`; service: string }>,
+  { engine, tools, signal }: ActionContext,
+  preview: (context: ServiceContext) => PreviewBody | Promise<PreviewBody>,
+): Promise<PreviewBody> {
+  const context = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
+  const body = await preview(context)
+  return { ...body, commands: body.commands ?? commandLine({ ...action, service: context.service.name }) }
+}

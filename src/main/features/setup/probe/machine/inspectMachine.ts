@@ -1,0 +1,219 @@
+// Inspects a server over a single login and reports one finding per topic.
+import { AppError } from '../../../../../shared/errors.ts'
+import type { Finding } from '../../../../../shared/model/setup.ts'
+import type { Host, Shell } from '../../../../core/hosts/host.ts'
+import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
+import { toAppError } from '../../../../core/docker/toAppError.ts'
+import { diskFinding, firewallFinding, kernelFinding, memoryFinding } from '../findings/capacity.ts'
+import { clockFinding } from '../findings/clock.ts'
+import { dockerFindings } from '../findings/docker.ts'
+import { blocking, toRemedyTarget, type Inspection } from '../findings/finding.ts'
+import { loginFailureFinding, loginFindings, rootFinding, systemFinding } from '../findings/login.ts'
+import { addressFinding, hostnameFinding, mtuFinding } from '../findings/network.ts'
+import { swarmFinding } from '../findings/swarm.ts'
+import type { InspectionResult } from '../probes.ts'
+import { queryEngine, getSwarmError, withEngine } from './engineStatus.ts'
+import { parseMachine } from './parseMachine.ts'
+import type { MachineReading } from './machineReading.ts'
+
+const INSPECT_TIMEOUT_MS = 25_000
+
+/** Throws only if the signal aborts. */
+export async function inspectMachine(
+  options: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
+  now: () => number,
+  signal: AbortSignal,
+): Promise<InspectionResult> {
+  const { machineId, host, onStep } = options
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)])
+  try {
+    onStep('Logging in')
+    const shell = await host.shell(deadline)
+    onStep('Checking the system, Docker and the clock')
+    const [read, engine] = await Promise.all([readMachine(shell, now, deadline), queryEngine(host, deadline)])
+    const reading = withEngine(read, engine)
+    const inspection: Inspection = { machineId, address: host.address, reading, engine }
+    return { facts: reading.facts, findings: findingsOf(inspection) }
+  } catch (error) {
+    signal.throwIfAborted()
+    if (deadline.aborted) return { facts: null, findings: [timeoutFinding(host)] }
+    return { facts: null, findings: [loginFailureFinding(toAppError(error, `Checking ${host.address}`))] }
+  }
+}
+
+/** Runs the script again as root if sudo needs a password and it is known. Throws shell errors. */
+export async function readMachine(shell: Shell, now: () => number, signal: AbortSignal): Promise<MachineReading> {
+  const sentAt = now()
+  let receivedAt: number | null = null
+  const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
+  const read = parseMachine(stdout)
+  // The script prints the time first. Assume that it was sampled halfway through the round trip.
+  const clockOffsetMs = read.time === null ? null : Math.round(read.time - (sentAt + (receivedAt ?? now())) / 2)
+  const userReading = { ...read, facts: { ...read.facts, clockOffsetMs } }
+  if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null) return userReading
+  try {
+    // Read the root-only facts, but keep the user's identity and permissions from the first run.
+    const asRoot = await shell.run(machineScript, { signal, asRoot: true })
+    const login = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
+    const merged = parseMachine(['root sudo', ...login, asRoot.stdout].join('\n'))
+    return { ...merged, facts: { ...merged.facts, clockOffsetMs } }
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error
+    const sudoOutput = error.details?.['said']
+    return typeof sudoOutput === 'string' ? { ...userReading, sudoError: sudoOutput } : userReading
+  }
+}
+
+export function findingsOf(inspection: Inspection): Finding[] {
+  const { reading, engine } = inspection
+  const { facts } = reading
+  const system = systemFinding(inspection)
+  if (system.severity === 'blocking') return [...loginFindings(inspection), system]
+  const target = toRemedyTarget(inspection)
+  return [
+    ...loginFindings(inspection),
+    system,
+    rootFinding(inspection),
+    ...dockerFindings(inspection),
+    swarmFinding(target, facts, { targetSwarmId: null }, getSwarmError(engine)),
+    hostnameFinding(target, facts),
+    clockFinding(target, facts),
+    addressFinding(facts),
+    mtuFinding(target, facts),
+    diskFinding(inspection),
+    memoryFinding(inspection),
+    kernelFinding(inspection),
+    firewallFinding(inspection),
+  ]
+}
+
+const timeoutFinding = (host: Host): Finding => {
+  const error = new AppError('timeout', `${host.address} did not respond within ${INSPECT_TIMEOUT_MS / 1000} s.`)
+  return blocking('ssh', error.message.replace(/\.$/, ''), error.hint, [], error)
+}
+
+// The inspection script is read-only and uses POSIX sh, so it runs in dash, BusyBox ash and bash.
+// Each output line is a key followed by a value. See parseMachine.ts.
+
+/** Programs that the script looks for. */
+const programs = [
+  'bash python3 perl nc ncat socat busybox tar zstd ss ip iptables nft ufw firewall-cmd systemctl hostnamectl timedatectl',
+  'curl wget sudo docker dockerd apt-get dnf yum zypper apk pacman',
+].join(' ')
+
+export const machineScript = String.raw`
+LC_ALL=C; export LC_ALL
+PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin:/snap/bin; export PATH
+exec 2>/dev/null
+has() { command -v "$1" >/dev/null; }
+say() { printf '%s %s\n' "$1" "$2"; }
+each() { while IFS= read -r line || [ -n "$line" ]; do printf '%s %s\n' "$1" "$line"; done; }
+
+say time "$(date +%s%N | tr -d N)"
+say system "$(uname -s)"
+say kernel "$(uname -r)"
+say architecture "$(uname -m)"
+say hostname "$(hostname || uname -n)"
+say login "$(id -un)"
+say groups "$(id -Gn)"
+
+# Root: as it is, or through sudo without a password.
+R=
+if [ "$(id -u)" = 0 ]; then say root root
+elif has sudo; then
+  if refusal=$(sudo -n true 2>&1); then say root sudo; R='sudo -n'
+  else say root none; printf '%s\n' "$refusal" | head -n 1 | each sudo; fi
+else say root none; say sudo 'sudo is not installed'; fi
+
+for f in /etc/os-release /usr/lib/os-release; do
+  if [ -r $f ]; then each os <$f; break; fi
+done
+# Two of the tools are the init that runs there, not merely lies there.
+if [ -d /run/systemd/system ]; then say tool systemd
+elif has rc-service && has rc-update; then say tool openrc; fi
+for t in PROGRAMS; do if has $t; then say tool $t; fi; done
+if [ -x /usr/libexec/platform-python ]; then say tool platform-python; fi
+
+say cpus "$(getconf _NPROCESSORS_ONLN || nproc || grep -c '^processor' /proc/cpuinfo)"
+grep '^MemTotal:' /proc/meminfo | each memory
+
+# Docker: the programs, the engine's process, its socket, its settings.
+if has dockerd; then dockerd --version | head -n 1 | each dockerd; say dockerdPath "$(command -v dockerd)"; fi
+if has docker; then docker --version 2>&1 | grep -i version | head -n 1 | each docker; say dockerPath "$(command -v docker)"; fi
+pid=
+for f in /var/run/docker.pid /run/docker.pid; do
+  if [ -r $f ] && [ -d "/proc/$(cat $f)" ]; then pid=$(cat $f); break; fi
+done
+if [ -z "$pid" ]; then pid=$(pidof dockerd | cut -d' ' -f1); fi
+if [ -n "$pid" ]; then say engine running
+elif grep -q ' /\(var/\)\{0,1\}run/docker\.sock$' /proc/net/unix; then say engine listening
+else say engine stopped; fi
+if [ -S /var/run/docker.sock ]; then
+  if [ -r /var/run/docker.sock ] && [ -w /var/run/docker.sock ]; then say socket usable; else say socket refused; fi
+else say socket absent; fi
+settings=/etc/docker/daemon.json
+root=
+if [ -r $settings ]; then
+  tr '\n' ' ' <$settings | grep -o '"live-restore"[[:space:]]*:[[:space:]]*[a-z]*' | sed 's/.*[^a-z]//' | tail -n 1 | each liveRestore
+  root=$(sed -n 's/.*"data-root"[[:space:]]*:[[:space:]]*"\([^"]*\)".*/\1/p' $settings | tail -n 1)
+fi
+if [ -n "$pid" ] && [ -r "/proc/$pid/cmdline" ]; then
+  words=$(tr '\0' '\n' <"/proc/$pid/cmdline")
+  flag=$(printf '%s\n' "$words" | sed -n 's/^--data-root=//p' | tail -n 1)
+  if [ -n "$flag" ]; then root=$flag; fi
+fi
+if [ -z "$root" ]; then root=/var/lib/docker; fi
+# The certificate (never its key) names the swarm and the node, also where the engine does not run.
+$R cat "$root/swarm/certificates/swarm-node.crt" | each certificate
+
+# Room: of the file system that the data root is, or would be, on.
+dir=$root
+while [ ! -d "$dir" ] && [ "$dir" != / ]; do dir=$(dirname "$dir"); done
+df -Pk "$dir" | tail -n 1 | each disk
+
+# Addresses, the ways out, packet sizes.
+ip -o addr show | each addr
+grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
+grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
+for d in /sys/class/net/*; do
+  if [ -r "$d/mtu" ]; then say mtu "$(basename "$d") $(cat "$d/mtu")"; fi
+done
+
+# What the kernel has: loaded, loadable, built in; or told by its own configuration.
+release=$(uname -r)
+mods=
+for d in /lib/modules/$release /usr/lib/modules/$release; do if [ -r "$d/modules.dep" ]; then mods=$d; break; fi; done
+conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } | grep "^CONFIG_$1=\|^# CONFIG_$1 is not set"; }
+module() {
+  if [ -d "/sys/module/$1" ] || grep -qw "$1" /proc/filesystems; then echo yes
+  elif [ -n "$mods" ]; then
+    if grep -qs "/$1\.ko" "$mods/modules.dep" "$mods/modules.builtin"; then echo yes; else echo no; fi
+  else
+    case $(conf "$2") in
+      *=y) echo yes;;
+      *not\ set) echo no;;
+      *) if [ -e /proc/modules ]; then echo unknown
+         elif grep -q " $3\$" /proc/kallsyms; then echo yes; else echo no; fi;;
+    esac
+  fi
+}
+say module "overlay $(module overlay OVERLAY_FS ovl_fill_super)"
+say module "vxlan $(module vxlan VXLAN vxlan_init_net)"
+say module "ipvs $(module ip_vs IP_VS ip_vs_conn_put)"
+say module "nfs $(module nfs NFS_FS nfs_fs_type)"
+
+# Who filters packets; reading the rules takes root.
+if grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then say filter ufw; fi
+if has firewall-cmd; then
+  if systemctl is-active --quiet firewalld || [ "$($R firewall-cmd --state)" = running ]; then say filter firewalld; fi
+fi
+if [ "$(id -u)" = 0 ] || [ -n "$R" ]; then
+  say filter readable
+  if has iptables-save; then $R iptables-save | grep '^:INPUT DROP\|^-A INPUT ' | head -n 20 | each iptables; fi
+  if has nft; then $R nft list chains | grep '^table\|hook input' | each nftables; fi
+fi
+
+say end .
+`
+  .trimStart()
+  .replace('PROGRAMS', programs)

@@ -1,0 +1,203 @@
+import { describe, expect, it } from 'vitest'
+import { finding, type Finding } from '../../../../../shared/model/setup.ts'
+import type { Inspection } from '../findings/finding.ts'
+import { respondingEngine, failingEngine, loadInspection } from '../../../../../testing/setup/inspectionFixture.ts'
+import { findingsOf } from './inspectMachine.ts'
+
+const findingFor = (inspection: Inspection, about: Finding['about']): Finding => {
+  const found = findingsOf(inspection).filter((each) => each.about === about)
+  expect(found).toHaveLength(1)
+  return finding.parse(found[0])
+}
+const commands = (inspection: Inspection, about: Finding['about']): string[] =>
+  findingFor(inspection, about).remedies[0]?.commands ?? []
+
+const sudoersCommands = (login: string): string[] => [
+  `echo '${login} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/swarmdeck`,
+  'chmod 440 /etc/sudoers.d/swarmdeck',
+]
+
+describe('server findings', () => {
+  it('reports one finding per topic, with a reason only for problems', () => {
+    const inspection = loadInspection('debianSid', respondingEngine())
+    const found = findingsOf(inspection)
+    expect(new Set(found.map(({ about }) => about)).size).toBe(found.length)
+    expect(found.filter(({ severity }) => severity !== 'fine').map(({ about }) => about)).toEqual(['kernel'])
+    expect(found.every(({ severity, reason }) => (severity === 'fine') === (reason === ''))).toBe(true)
+  })
+
+  it('stops checking if the system is not Linux', () => {
+    const { reading, ...rest } = loadInspection('debianSid')
+    const found = findingsOf({ ...rest, reading: { ...reading, system: 'Darwin' } })
+    expect(found.at(-1)).toMatchObject({
+      about: 'system',
+      severity: 'blocking',
+      text: 'The server runs Darwin',
+    })
+    expect(found.some(({ about }) => about === 'docker')).toBe(false)
+  })
+
+  it('installs Docker from distribution packages and starts it with the init system', () => {
+    const bare = commands(loadInspection('debian12Bare'), 'docker')
+    expect(bare.join('\n')).toContain('install -y --reinstall docker.io\nupdate-rc.d docker defaults')
+    expect(commands(loadInspection('ubuntu2404'), 'docker').slice(-3)).toEqual([
+      'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall docker.io',
+      'usermod -aG docker deploy',
+      'systemctl enable --now docker',
+    ])
+  })
+
+  it('detects Podman, and does not offer to run the fix without root access', () => {
+    const found = findingFor(loadInspection('rocky9'), 'docker')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'Podman is installed instead of Docker' })
+    expect(found.remedies[0]).toMatchObject({
+      label: 'Install Docker',
+      runnable: false,
+      commands: [
+        'curl -fsSL https://get.docker.com | sh',
+        'usermod -aG docker cloud',
+        'systemctl enable --now docker',
+      ],
+    })
+  })
+
+  it('offers to start Docker if it is stopped', () => {
+    const found = findingFor(loadInspection('leap156'), 'docker')
+    expect(found.text).toBe('Docker is installed but not running')
+    expect(found.remedies[0]).toMatchObject({
+      label: 'Start Docker',
+      commands: ['systemctl enable --now docker'],
+      runnable: true,
+    })
+  })
+
+  it('suggests adding the user to the docker group', () => {
+    const inspection = loadInspection('debian12WithoutRoot', failingEngine('docker.permission'))
+    const found = findingFor(inspection, 'dockerAccess')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'ops does not have access to Docker' })
+    expect(found.error?.code).toBe('docker.permission')
+    expect(found.remedies[0]).toMatchObject({ commands: ['usermod -aG docker ops'], runnable: false })
+  })
+
+  it('creates the docker group and restarts Docker if it is a snap', () => {
+    const inspection = loadInspection('ubuntu2404', failingEngine('docker.permission'))
+    const { facts } = inspection.reading
+    const docker = { ...facts.docker, installed: true, running: true, permitted: false }
+    const reading = { ...inspection.reading, snap: true, facts: { ...facts, docker } }
+    expect(commands({ ...inspection, reading }, 'dockerAccess')).toEqual([
+      'groupadd -f --system docker',
+      'usermod -aG docker deploy',
+      'snap disable docker',
+      'snap enable docker',
+    ])
+  })
+
+  it('blocks rootless Docker and versions older than 20.10', () => {
+    expect(findingFor(loadInspection('debianSid', respondingEngine({ version: '19.03.15' })), 'dockerVersion')).toMatchObject({
+      severity: 'blocking',
+      text: 'Docker 19.03.15 is older than 20.10',
+      remedies: [{ label: 'Upgrade Docker', runnable: false }],
+    })
+    expect(findingFor(loadInspection('debianSid', respondingEngine({ security: ['name=rootless'] })), 'docker')).toMatchObject({
+      severity: 'blocking',
+      text: 'Docker is running in rootless mode',
+    })
+  })
+
+  it('warns about the nftables backend, which swarm mode rejects', () => {
+    const inspection = loadInspection('debianSid', respondingEngine({ firewallBackend: 'nftables+firewalld' }))
+    expect(findingFor(inspection, 'firewallBackend')).toMatchObject({
+      severity: 'warning',
+      remedies: [{ runnable: false }],
+    })
+  })
+
+  it('shows the error if Docker is running but not responding', () => {
+    expect(findingFor(loadInspection('debianSid', failingEngine('timeout')), 'docker')).toMatchObject({
+      severity: 'blocking',
+      text: 'It says timeout',
+      error: { code: 'timeout' },
+    })
+  })
+
+  it('names the swarm that a server is in and warns about leaving it', () => {
+    const swarm = {
+      LocalNodeState: 'active',
+      NodeID: 'n1',
+      ControlAvailable: true,
+      Cluster: { ID: 'c1' },
+    } as const
+    const found = findingFor(loadInspection('debianSid', respondingEngine({ swarm })), 'swarm')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'Already a manager of swarm c1' })
+    expect(found.remedies[0]?.commands).toEqual(['docker swarm leave --force'])
+    expect(found.remedies[0]?.note).toContain('that swarm is lost')
+    for (const [state, text] of [
+      ['locked', /locked/],
+      ['error', /error state/],
+      ['pending', /Still joining/],
+    ] as const) {
+      const one = findingFor(
+        loadInspection('debianSid', respondingEngine({ swarm: { ...swarm, LocalNodeState: state, Error: 'no route' } })),
+        'swarm',
+      )
+      expect(one.severity).toBe('blocking')
+      expect(one.text).toMatch(text)
+    }
+  })
+
+  it('detects swarm membership from the certificate while Docker is down', () => {
+    expect(findingFor(loadInspection('debian12Manager', failingEngine('docker.notRunning')), 'swarm')).toMatchObject({
+      severity: 'blocking',
+      text: 'Already a manager of swarm yk86uy2rbzbn, according to its node certificate',
+    })
+  })
+
+  it('checks disk space, memory, MTU and hostname', () => {
+    const alpine = loadInspection('alpine320', respondingEngine())
+    expect(findingFor(alpine, 'disk')).toMatchObject({ severity: 'blocking', text: '1.1 GiB of 2.9 GiB free' })
+    expect(findingFor(alpine, 'memory').severity).toBe('fine')
+    expect(findingFor(alpine, 'hostname')).toMatchObject({ severity: 'warning', text: 'The hostname is localhost' })
+    expect(findingFor(alpine, 'hostname').remedies[0]?.commands).toEqual([
+      'hostname node-7',
+      'echo node-7 > /etc/hostname',
+    ])
+    const leap = loadInspection('leap156')
+    expect(findingFor(leap, 'mtu')).toMatchObject({
+      severity: 'warning',
+      text: 'MTU 1400, which leaves 1350 for overlay networks',
+    })
+    expect(findingFor(leap, 'mtu').remedies[0]?.commands[0]).toContain('com.docker.network.driver.mtu=1400')
+    expect(findingFor(leap, 'mtu').remedies[0]?.runnable).toBe(false)
+  })
+
+  it('warns if the kernel lacks IPVS and blocks if it lacks VXLAN', () => {
+    const inspection = loadInspection('debianSid', respondingEngine())
+    expect(findingFor(inspection, 'kernel')).toMatchObject({ severity: 'warning' })
+    const { reading } = inspection
+    const facts = { ...reading.facts, modules: { ...reading.facts.modules, vxlan: 'no' as const } }
+    expect(findingFor({ ...inspection, reading: { ...reading, facts } }, 'kernel').severity).toBe('blocking')
+  })
+
+  it('offers to correct the clock by the measured skew', () => {
+    const inspection = loadInspection('rocky9')
+    const at = (clockOffsetMs: number): Inspection => ({
+      ...inspection,
+      reading: { ...inspection.reading, facts: { ...inspection.reading.facts, clockOffsetMs } },
+    })
+    expect(findingFor(at(-900), 'clock').severity).toBe('fine')
+    expect(findingFor(at(-4200), 'clock')).toMatchObject({ severity: 'warning', text: 'The clock is 4.2 s behind' })
+    const found = findingFor(at(95_300), 'clock')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
+    expect(found.remedies.map(({ commands: lines }) => lines[0])).toEqual([
+      'date -s "@$(($(date +%s) - 95))"',
+    ])
+  })
+
+  it('explains why root access is missing and how to grant it', () => {
+    expect(findingFor(loadInspection('rocky9'), 'root')).toMatchObject({
+      severity: 'warning',
+      text: 'cloud cannot become root: sudo requires a password',
+    })
+    expect(commands(loadInspection('rocky9'), 'root')).toEqual(sudoersCommands('cloud'))
+  })
+})

@@ -1,0 +1,73 @@
+// Reads the current join token and manager addresses.
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { readJoinToken, readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
+import { waitForNewManagers, findStaleAddress } from '../../nodes/index.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { recoverPartialJoin } from './recoverPartialJoin.ts'
+import type { RunContext } from './stepHandler.ts'
+
+export interface JoinParams {
+  readonly token: string
+  readonly remoteAddrs: readonly string[]
+  /** A suffix for the step's result. Usually empty. */
+  readonly remark: string
+}
+
+/** Throws `swarm.noQuorum` or a similar error if the swarm has no leader. */
+export async function readJoinParams(context: RunContext, machine: MachineSpec, manager: Engine): Promise<JoinParams> {
+  const remark = await recoverPartialJoin(context, machine, manager)
+  if (machine.role === 'manager') await waitForJoiningManagers(context, manager)
+  const [token, nodes, queriedManager] = await Promise.all([
+    readJoinToken(manager, machine.role, context.signal),
+    listNodes(manager, context.signal),
+    readMembership(manager, context.signal),
+  ])
+  return { token, remoteAddrs: managerAddresses(nodes, queriedManager), remark }
+}
+
+/**
+ * Waits up to ten seconds for managers added outside this run to finish joining. This run's own managers have
+ * already finished. Throws if the user stops the run.
+ */
+async function waitForJoiningManagers(context: RunContext, manager: Engine): Promise<void> {
+  const { spec, signal, stop } = context
+  let lastDetail = ''
+  try {
+    await waitForNewManagers(
+      manager,
+      AbortSignal.any([signal, stop]),
+      Object.values(spec.nodeIds),
+      (others) => {
+        const names = others.map(({ hostname }) => hostname || 'another manager')
+        const detail = `Waiting until ${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} finished joining`
+        context.report(detail, detail === lastDetail ? [] : [detail])
+        lastDetail = detail
+      },
+    )
+  } catch (error) {
+    stop.throwIfAborted()
+    throw error
+  }
+}
+
+/** Lists reachable managers, starting with the leader. */
+function managerAddresses(
+  nodes: readonly SwarmNode[],
+  queriedManager: Pick<SwarmMembership, 'nodeId' | 'nodeAddress'>,
+): string[] {
+  return nodes
+    .flatMap((node) => {
+      const { id, manager, address } = node
+      if (manager?.reachability !== 'reachable') return []
+      // A manager restored on a different server keeps reporting its old address.
+      const old = id === queriedManager.nodeId ? findStaleAddress(node, queriedManager.nodeAddress) : null
+      if (old !== null) return [{ leader: manager.leader, own: old.now }]
+      // A leader may report its listen address (0.0.0.0) instead of a reachable one.
+      const own = manager.address.startsWith('0.0.0.0') ? `${address}:2377` : manager.address
+      return [{ leader: manager.leader, own }]
+    })
+    .sort((a, b) => Number(b.leader) - Number(a.leader))
+    .map(({ own }) => own)
+}

@@ -1,0 +1,75 @@
+// If the second manager's join is interrupted, the first manager may count it as a Raft member although it has
+// given up. The two then never regain quorum (seen with Docker 20.10), so the first forces a new cluster.
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
+import { isLeaderless } from '../../../core/state/leaderless.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { joinedManagers } from './managerEngine.ts'
+import { listNodesWithRetry, removeNode } from './nodeOperations.ts'
+import type { RunContext } from './stepHandler.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+
+const POLL_INTERVAL_MS = 1000
+
+/**
+ * Applies only to the second manager of a new swarm. If the first manager still lists it as a manager, or finds
+ * no leader within the election timeout, this calls POST /swarm/init with ForceNewCluster, which keeps all data.
+ * @returns a suffix for the step's result, or an empty string if no recovery was needed
+ */
+export async function recoverPartialJoin(
+  context: RunContext,
+  machine: MachineSpec,
+  manager: Engine,
+): Promise<string> {
+  const first = findOnlyManager(context, machine)
+  if (first === null) return ''
+  const stale = await waitUntil({
+    read: () =>
+      findNodeEntries(context, machine, manager).catch((error: unknown) => {
+        if (isLeaderless(error)) return null
+        throw error
+      }),
+    isDone: (entries) => entries !== null,
+    onWait: () => context.report(`Waiting for ${first.name} to find a leader`),
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: context.tools.electionMs,
+    signal: context.signal,
+  })
+  if (stale?.every((node) => node.manager === null) === true) return ''
+  await forceSingleManager(context, first)
+  for (const { id } of await findNodeEntries(context, machine, manager))
+    await removeNode(manager, id, context.signal)
+  return `; ${first.name} lost quorum during the previous attempt and was recovered with --force-new-cluster`
+}
+
+/** Returns null unless `machine` is retrying a manager join and the swarm has exactly one other manager. */
+function findOnlyManager({ spec, isRetry }: RunContext, machine: MachineSpec): MachineSpec | null {
+  if (spec.kind !== 'new' || !isRetry || machine.role !== 'manager') return null
+  const [first, ...others] = joinedManagers(spec).filter(({ id }) => id !== machine.id)
+  return others.length === 0 ? (first ?? null) : null
+}
+
+async function forceSingleManager({ tools, report, signal }: RunContext, first: MachineSpec): Promise<void> {
+  const cluster = {
+    name: first.name,
+    engine: (deadline: AbortSignal) => tools.host(first.id).engine(deadline),
+    advertise: first.address,
+    autolock: false,
+  }
+  for await (const { detail } of startNewCluster(cluster, signal)) report(detail)
+  for await (const { detail } of waitForLeadership(cluster, signal)) report(detail)
+}
+
+/** Finds the node entries that an interrupted join left behind. */
+export async function findNodeEntries(
+  { spec, signal }: RunContext,
+  machine: MachineSpec,
+  manager: Engine,
+): Promise<SwarmNode[]> {
+  const others = new Set(Object.entries(spec.nodeIds).flatMap(([machineId, id]) => (machineId === machine.id ? [] : [id])))
+  const nodes = await listNodesWithRetry(manager, signal)
+  const matchesAddress = ({ address, manager: managerStatus }: SwarmNode): boolean =>
+    address === machine.address || managerStatus?.address.startsWith(`${machine.address}:`) === true
+  return nodes.filter((node) => matchesAddress(node) && !others.has(node.id))
+}

@@ -1,0 +1,121 @@
+// The undo steps, which remove the servers that a run added.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { labelMap, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import { followDrain } from '../../../core/actions/followDrain.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
+import { changeNode, removeTestServices, verifyLabel } from '../../nodes/index.ts'
+import { setupLabel } from '../plan.ts'
+import { leave } from './leave.ts'
+import { readNodeId } from './skipMachine.ts'
+import { managerEngine } from './managerEngine.ts'
+import { demote, listNodesWithRetry, removeNode } from './nodeOperations.ts'
+import { machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+
+/** A new swarm is dissolved, so its servers just leave. In an existing swarm, nodes are also drained and removed. */
+export const removeMachine: StepHandler = {
+  timeoutMs: 200_000,
+  cancelable: false,
+  run: async (context) => {
+    const machine = machineOf(context)
+    const { spec, signal } = context
+    if (spec.kind === 'new') return leave(context, machine)
+    const nodeId = spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
+    const manager = await managerEngine(context)
+    const node = (await listNodesWithRetry(manager, signal)).find(({ id }) => id === nodeId)
+    if (node !== undefined) {
+      await drainNode(context, manager, node)
+      await demote(manager, node, signal)
+    }
+    try {
+      return await leave(context, machine)
+    } finally {
+      // Remove the node even if the server is unreachable, so that the swarm does not wait for it.
+      if (node !== undefined) {
+        await removeNode(manager, node.id, signal)
+        await context.tools.forget(node.id)
+      }
+    }
+  },
+}
+
+/** A task that will not stop or cannot be rescheduled must not block the undo forever. */
+const DRAIN_TIMEOUT_MS = 60_000
+const POLL_INTERVAL_MS = 300
+
+/** A node receives tasks as soon as it joins, so they must be moved first. A node that is down has none to move. */
+async function drainNode(
+  { report, signal }: Pick<RunContext, 'report' | 'signal'>,
+  manager: Engine,
+  { id, hostname, state }: SwarmNode,
+): Promise<void> {
+  if (state !== 'ready') return
+  await changeNode(manager, id, ({ Spec }) => ({ ...Spec, Availability: 'drain' }), signal)
+  const drain = followDrain(id)
+  await waitUntil({
+    read: () => drain.poll(manager, new Map(), signal),
+    isDone: (progress) => progress.state !== 'running',
+    onWait: ({ detail }) => report(`${hostname}: ${detail}`),
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: DRAIN_TIMEOUT_MS,
+    signal,
+  })
+}
+
+const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
+const USAGE_CHECK_TIMEOUT_MS = 10_000
+
+/**
+ * Runs before any server is removed. In an existing swarm, it cleans up after the network test. For a new swarm,
+ * it throws `engine.conflict` if the swarm is now in use.
+ */
+export const checkSwarmUsage: StepHandler = {
+  timeoutMs: 60_000,
+  cancelable: true,
+  run: async (context) => {
+    const { spec, signal } = context
+    if (spec.kind === 'join') {
+      await removeTestServices(await managerEngine(context), spec.setupId, signal)
+      return 'The existing nodes are not affected'
+    }
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(USAGE_CHECK_TIMEOUT_MS)])
+    let names: string[]
+    let otherNodes: string[]
+    try {
+      const engine = await managerEngine({ ...context, spec, signal: deadline })
+      const [raw, nodes] = await Promise.all([
+        engineRequest(engine, { method: 'GET', path: '/services', about: 'the services' }, deadline),
+        listNodes(engine, deadline),
+      ])
+      names = parseList(raw, 'the services')
+        .map((each) => parseRecord(service, each, 'a service').Spec)
+        // Earlier releases could also create a sample service.
+        .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(spec.setupId))
+        .map(({ Name }) => Name)
+      const addedNodeIds = new Set(Object.values(spec.nodeIds))
+      const hosts = new Set(spec.machines.map(({ name }) => name))
+      otherNodes = nodes
+        .filter(({ id, hostname }) => !addedNodeIds.has(id) && !hosts.has(hostname))
+        .map(({ hostname }) => hostname)
+    } catch (error) {
+      // If the swarm was never created or its managers are down, there is nothing to check.
+      if (signal.aborted) throw error
+      return 'Could not check, because no manager responded'
+    }
+    if (names.length > 0) throw inUseError(`It runs ${formatNames(names, 'service')} that this setup did not create`)
+    if (otherNodes.length > 0) throw inUseError(`It has ${formatNames(otherNodes, 'node')} that this setup did not add`)
+    return 'The swarm is not in use'
+  },
+}
+
+const formatNames = (names: readonly string[], noun: string): string =>
+  `${names.length === 1 ? `a ${noun}` : `${names.length} ${noun}s`} (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''})`
+
+const inUseError = (reason: string): AppError =>
+  new AppError('engine.conflict', `The setup was not undone because the swarm is in use. ${reason}.`, {
+    hint: 'Remove those services or nodes first, or remove the nodes one by one on the Nodes page.',
+  })

@@ -1,0 +1,141 @@
+// Restarts Docker on servers whose overlay networking is broken, because nothing else fixes it. See verify.ts.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import {
+  dockerRootDir,
+  OfflineJob,
+  inspectRaftNode,
+  readUnlockKey,
+  restart,
+  requireDockerService,
+  type RaftMachine,
+} from '../../cluster/index.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayCheck.ts'
+import { parseList, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { waitForRejoin, withoutAutolock } from './autolock.ts'
+import { managerEngine } from './managerEngine.ts'
+import { waitForNodes } from './nodeOperations.ts'
+import type { RunContext } from './stepHandler.ts'
+
+/** Nodes were ready when they joined, but must all report in again after a leader change. */
+export const READY_TIMEOUT_MS = 15_000
+export const notReadyHint = 'Check that these servers are running and can reach the managers, then try again.'
+
+/** Extra time that the verify step allows for all restarts together. */
+export const RESTART_BUDGET_MS = 180_000
+
+/** The limit for one restart, including unlocking. */
+const RESTART_TIMEOUT_MS = 5 * 60_000
+
+const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() })
+
+/**
+ * Restarts Docker on every server that cannot create overlay networks. Servers that cannot be restarted are
+ * skipped, and the overlay test reports them.
+ * @returns a suffix for the step's result, or an empty string if nothing was restarted
+ */
+export async function repairOverlayNetworking(context: RunContext): Promise<string> {
+  const { spec, tools, signal } = context
+  const joined = spec.machines.filter(({ id }) => spec.nodeIds[id] !== undefined)
+  const lacking = await Promise.all(
+    joined.map(async ({ id }) => {
+      try {
+        return await lacksOverlays(await tools.host(id).engine(signal), signal)
+      } catch (error) {
+        // An unreachable server must not block the others.
+        if (signal.aborted || !(error instanceof AppError)) throw error
+        return false
+      }
+    }),
+  )
+  const restarted: string[] = []
+  for (const machine of joined.filter((_, index) => lacking[index])) {
+    context.report(`Restarting Docker on ${machine.name} because it cannot create overlay networks`)
+    if (await restartDocker(context, machine)) restarted.push(machine.name)
+  }
+  return restarted.length === 0
+    ? ''
+    : `; restarted Docker on ${restarted.join(', ')} because it could not create overlay networks`
+}
+
+/**
+ * Restarts Docker until the server is back in the swarm with working overlay networking.
+ * Throws `docker.notRunning`, `engine.failed` if restarts do not help, or `timeout` if it does not become ready.
+ * @returns false, without changing anything, if stopping Docker is unsafe or its init system is unknown
+ */
+export const restartDocker = (context: RunContext, machine: MachineSpec): Promise<boolean> =>
+  withoutAutolock(context, () => restartUntilHealthy(context, machine))
+
+async function restartUntilHealthy(context: RunContext, machine: MachineSpec): Promise<boolean> {
+  const { signal, tools } = context
+  const { id, name, role } = machine
+  for (let starts = 1; ; starts += 1) {
+    // With autolock, a manager restarts locked. Read the key first, so that nothing is stopped if that fails.
+    const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
+    let found: RaftMachine
+    try {
+      found = await inspectForRestart(context, machine)
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AppError)) throw error
+      return false
+    }
+    // Use a separate signal, so that a user stop or step timeout cannot leave Docker down or locked.
+    const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
+    const down = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
+    for await (const { detail } of restart(down, found, uncancelable.signal)) context.report(detail)
+    await waitForRejoin(uncancelable, machine, { key, timeoutMs: READY_TIMEOUT_MS + tools.electionMs })
+    signal.throwIfAborted()
+    await waitUntilReady(context, machine)
+    if (!(await lacksOverlays(await tools.host(id).engine(signal), signal))) return true
+    if (starts === MAX_DOCKER_RESTARTS) {
+      throw new AppError(
+        'engine.failed',
+        `${name} still cannot create overlay networks after ${starts} Docker restarts.`,
+        { hint: 'Check the Docker daemon log on the server.' },
+      )
+    }
+  }
+}
+
+/** Throws `engine.conflict` if a restart would stop standalone containers, or tasks of a swarm that is in use. */
+async function inspectForRestart(
+  { tools, signal, mayStopTasks }: RunContext,
+  { id, name }: MachineSpec,
+): Promise<RaftMachine> {
+  const host = tools.host(id)
+  const engine = await host.engine(signal)
+  const about = 'the containers'
+  const running = parseList(
+    await engineRequest(engine, { method: 'GET', path: '/containers/json', about }, signal),
+    about,
+  ).map((each) => parseRecord(container, each, 'a container'))
+  const isTask = ({ Labels }: z.infer<typeof container>): boolean =>
+    Labels?.['com.docker.swarm.task.id'] !== undefined
+  const stopping = running.filter((each) => !mayStopTasks || !isTask(each)).length
+  if (stopping > 0) {
+    throw new AppError('engine.conflict', `Restarting Docker on ${name} would stop ${stopping} containers.`)
+  }
+  const machine = await inspectRaftNode(await host.shell(signal), await dockerRootDir(engine, signal), signal)
+  requireDockerService(machine, name)
+  return machine
+}
+
+/** The node must be ready and reachable again before another manager is restarted. */
+async function waitUntilReady(context: RunContext, machine: MachineSpec): Promise<void> {
+  const nodeId = context.spec.nodeIds[machine.id]
+  const isBack = ({ id, state, manager }: SwarmNode): boolean =>
+    id === nodeId && state === 'ready' && (manager === null || manager.reachability === 'reachable')
+  await waitForNodes(
+    await managerEngine(context),
+    (nodes) => (nodes.some(isBack) ? true : null),
+    {
+      timeoutMs: READY_TIMEOUT_MS + context.tools.electionMs,
+      describeTimeout: () => `${machine.name} had not rejoined`,
+      hint: notReadyHint,
+    },
+    context.signal,
+  )
+}

@@ -1,0 +1,87 @@
+// Continues a setup without one of its servers, whether or not that server is reachable.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { isLeaderless } from '../../../core/state/leaderless.ts'
+import { readMembership } from '../../../core/docker/membership.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { recoverPartialJoin, findNodeEntries } from './recoverPartialJoin.ts'
+import { leave } from './leave.ts'
+import { managerEngine } from './managerEngine.ts'
+import { removeNode } from './nodeOperations.ts'
+import { isInTargetSwarm } from './swarmOwnership.ts'
+import { engineOf, machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
+
+/** Stops the server from trying to join, and the swarm from waiting for it. */
+export const skipMachine: StepHandler = {
+  timeoutMs: 200_000,
+  cancelable: false,
+  run: async (context) => {
+    const machine = machineOf(context)
+    const nodeId = context.spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
+    // Remove a manager first. If it leaves while still a Raft member, the swarm can lose quorum.
+    if (machine.role === 'manager') await removeFromSwarm(context, machine, nodeId)
+    const hintSuffix = await leave(context, machine).then(
+      () => '',
+      (error: unknown) => {
+        if (context.signal.aborted || !(error instanceof AppError)) throw error
+        return `. ${error.hint}`
+      },
+    )
+    const { [machine.id]: _, ...nodeIds } = context.spec.nodeIds
+    context.updateSpec({ nodeIds, managers: context.spec.managers.filter((id) => id !== nodeId) })
+    await removeFromSwarm(context, machine, nodeId)
+    context.drop(machine.id)
+    return `Continuing without ${machine.name}${hintSuffix}`
+  },
+}
+
+/** Recovers the node ID if the join response was lost. Returns null if the server is unreachable. */
+export async function readNodeId(context: RunContext, machine: MachineSpec): Promise<string | null> {
+  try {
+    const membership = await readMembership(await engineOf(context, machine), context.signal)
+    return isInTargetSwarm(membership, context.spec) ? membership.nodeId : null
+  } catch (error) {
+    if (error instanceof AppError && !context.signal.aborted) return null
+    throw error
+  }
+}
+
+/**
+ * Removes the server's node entries. If it was the second manager and quorum is lost, the first manager forces
+ * a new cluster. Throws `swarm.quorumAtRisk` if a manager cannot be removed.
+ * @param nodeId null if unknown
+ */
+async function removeFromSwarm(context: RunContext, machine: MachineSpec, nodeId: string | null): Promise<void> {
+  try {
+    const manager = await managerEngine(context, machine.id)
+    try {
+      await removeNodeEntries(context, machine, nodeId, manager)
+    } catch (error) {
+      if (!isLeaderless(error) || context.signal.aborted) throw error
+      await recoverPartialJoin(context, machine, manager)
+      await removeNodeEntries(context, machine, nodeId, manager)
+    }
+  } catch (error) {
+    if (machine.role === 'worker' || context.signal.aborted || !(error instanceof AppError)) throw error
+    throw new AppError(
+      'swarm.quorumAtRisk',
+      `${machine.name} may still count as a manager, and the other managers could not remove it: ${error.message}`,
+      {
+        hint: 'Bring an unreachable manager back online, then skip this server again. Or undo the setup.',
+        cause: error,
+      },
+    )
+  }
+}
+
+async function removeNodeEntries(
+  context: RunContext,
+  machine: MachineSpec,
+  nodeId: string | null,
+  manager: Engine,
+): Promise<void> {
+  // In an existing swarm, another node may have used the same address.
+  const listed = context.spec.kind === 'new' ? await findNodeEntries(context, machine, manager) : []
+  const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...listed.map(({ id }) => id)])
+  for (const id of ids) await removeNode(manager, id, context.signal)
+}

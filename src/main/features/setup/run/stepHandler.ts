@@ -1,0 +1,179 @@
+// Defines a setup step and runs it with a timeout and retries.
+import { AppError } from '../../../../shared/errors.ts'
+import { withProgress, type ReportProgress } from '../../../core/actions/withProgress.ts'
+import type { Outcome, Step } from '../../../core/actions/steps.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import { isLeaderless } from '../../../core/state/leaderless.ts'
+import type { Repair } from '../../../../shared/model/setup.ts'
+import type { PlannedStep } from '../plan.ts'
+import type { RunSpec, MachineSpec } from '../setupDocument.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+/** A run's access to the servers, the existing swarm and the saved connection. */
+export interface RunTools {
+  /** How long to wait for managers to elect a leader, for example after a network outage. */
+  readonly electionMs: number
+  /**
+   * How long to wait for nodes to discover each other on the overlay network. A daemon that missed the others
+   * when it joined retries once a minute (libnetwork's rejoinClusterInterval).
+   */
+  readonly gossipMs: number
+  /** The connection stays open between steps. */
+  host(machineId: string): Host
+  /** Also forces a new login, so that group changes take effect. */
+  markRepaired(repair: Repair): void
+  /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
+  connectedEngine(signal: AbortSignal): Promise<Engine>
+  /** Connects to an existing node. Throws `nodeLink.*` and `ssh.*`. */
+  memberHost(nodeId: string, signal: AbortSignal): Promise<Host>
+  /** Saves how to connect to a server that has joined. */
+  saveNodeLink(machine: MachineSpec, nodeId: string): Promise<void>
+  /** Deletes the node connection that `saveNodeLink` saved. */
+  forget(nodeId: string): Promise<void>
+  /** Stores the new swarm's unlock key until the setup is deleted or undone. */
+  readonly unlockKeys: { save(key: string): Promise<void>; forget(): void }
+}
+
+export interface RunContext {
+  readonly tools: RunTools
+  /** Always includes the latest updates. */
+  readonly spec: RunSpec
+  /** Null if the step applies to all servers. */
+  readonly machineId: string | null
+  /** Whether a run has started an init or join on this server, and so may have caused its swarm state. */
+  readonly wasStarted: (machineId: string) => boolean
+  /** The value of `wasStarted` for this step's server before the step ran. */
+  readonly isRetry: boolean
+  /** Servers that the user chose to continue without. */
+  readonly skippedIds: ReadonlySet<string>
+  /** Removes a skipped server from the setup. */
+  readonly drop: (machineId: string) => void
+  /** Whether Docker may be restarted on nodes that run tasks. True only until the setup has finished. */
+  readonly mayStopTasks: boolean
+  /** Aborts when the step times out. For a cancelable step, it also aborts when the user stops the run. */
+  readonly signal: AbortSignal
+  /** Aborts only when the user stops the run. Non-cancelable steps use it for waits that are safe to interrupt. */
+  readonly stop: AbortSignal
+  /** Persists the change immediately. */
+  readonly updateSpec: (facts: Partial<RunSpec>) => void
+  /** Reports a short progress message and optional log lines. */
+  readonly report: ReportProgress
+}
+
+export interface StepHandler {
+  readonly timeoutMs: number
+  /** If false, the step runs to completion even when the user stops the run. */
+  readonly cancelable: boolean
+  /** True if the step adds its server to the swarm. */
+  readonly joinsMachine?: boolean
+  /** Returns a short result message if the step is already done, and otherwise null. */
+  checkDone?(context: RunContext): Promise<string | null>
+  /** Returns a short result message. */
+  run(context: RunContext): Promise<string>
+}
+
+/** State shared by all steps of a run. */
+export interface RunState extends Omit<RunContext, 'machineId' | 'begunBefore' | 'signal' | 'stop' | 'say'> {
+  /** Records that an init or join is about to start on the server. */
+  readonly markStarted: (machineId: string) => void
+}
+
+/** A lost connection is retried once. The retry first checks whether the step already finished. */
+const MAX_CONNECTION_ATTEMPTS = 2
+const RETRY_DELAY_MS = 1000
+
+/** @param onFailure with `go on`, dependent steps still run if this one fails */
+export function toStep(
+  run: RunState,
+  { id, machineId, title, needs }: Pick<PlannedStep, 'id' | 'machineId' | 'title' | 'needs'>,
+  handler: StepHandler,
+  onFailure: 'wait' | 'go on' = 'wait',
+): Step {
+  return {
+    id,
+    title,
+    needs,
+    run: (_, stop) =>
+      withProgress(async (report): Promise<Outcome> => {
+        const timeout = AbortSignal.timeout(handler.timeoutMs)
+        const signal = handler.cancelable ? AbortSignal.any([timeout, stop]) : timeout
+        const context: RunContext = {
+          ...run,
+          // A getter, so that updates made during the step are visible.
+          get spec() {
+            return run.spec
+          },
+          machineId,
+          isRetry: machineId !== null && run.wasStarted(machineId),
+          signal,
+          stop,
+          report,
+        }
+        if (handler.joinsMachine === true && machineId !== null) run.markStarted(machineId)
+        try {
+          return { state: 'done', detail: await runWithRetry(context, handler) }
+        } catch (error) {
+          if (stop.aborted && (handler.cancelable || error === stop.reason)) return { state: 'stopped' }
+          const failure = timeout.aborted
+            ? new AppError('timeout', `${title}: timed out after ${handler.timeoutMs / 1000} s.`, { cause: error })
+            : toAppError(machineId === null ? error : withMachineName(machineOf(context).name, error), title)
+          if (onFailure === 'wait') throw failure
+          return { state: 'failed', detail: failure.message, error: failure }
+        }
+      }),
+  }
+}
+
+/** Retries after a lost connection, and for a limited time while the swarm has no leader. */
+async function runWithRetry(context: RunContext, handler: StepHandler): Promise<string> {
+  let attempts = 1
+  let leaderDeadline: number | null = null
+  for (;;) {
+    try {
+      return (await handler.checkDone?.(context)) ?? (await handler.run(context))
+    } catch (error) {
+      if (context.signal.aborted) throw error
+      if (isLeaderless(error)) {
+        leaderDeadline ??= Date.now() + leaderTimeoutMs(context)
+        if (Date.now() >= leaderDeadline) throw error
+        context.report('Waiting for the managers to elect a leader')
+      } else {
+        const isConnectionLost = error instanceof AppError && error.code === 'link.lost'
+        if (!isConnectionLost || attempts === MAX_CONNECTION_ATTEMPTS) throw error
+        attempts += 1
+        context.report('Connection lost; retrying')
+      }
+      // Nothing is in progress here, so it is safe to stop.
+      await pause(RETRY_DELAY_MS, AbortSignal.any([context.signal, context.stop]))
+      context.stop.throwIfAborted()
+    }
+  }
+}
+
+/**
+ * Retries wait longer, because a partially joined manager already counts toward quorum. After a partition,
+ * managers took between 45 s and two minutes to reconnect (seen with Docker 20.10).
+ */
+const leaderTimeoutMs = ({ tools, isRetry }: RunContext): number =>
+  isRetry ? 3 * tools.electionMs : tools.electionMs
+
+export function withMachineName(name: string, error: unknown): unknown {
+  if (!(error instanceof AppError) || error.message.includes(name)) return error
+  return new AppError(error.code, `${name}: ${error.message}`, {
+    hint: error.hint,
+    cause: error,
+    details: { ...error.details, machine: name },
+  })
+}
+
+export function machineOf({ machineId, spec }: Pick<RunContext, 'machineId' | 'spec'>): MachineSpec {
+  const machine = spec.machines.find(({ id }) => id === machineId)
+  if (machine === undefined)
+    throw new AppError('internal', `The step refers to an unknown server (${machineId}).`)
+  return machine
+}
+
+export const engineOf = ({ tools, signal }: RunContext, { id }: MachineSpec): Promise<Engine> =>
+  tools.host(id).engine(signal)

@@ -1,0 +1,87 @@
+// Determines whether a server is in this run's swarm, so that it is never removed from a different one.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import type { SwarmMembership } from '../../../core/docker/membership.ts'
+import { parseList } from '../../../core/docker/fieldSchemas.ts'
+import { setupLabel } from '../plan.ts'
+import type { RunSpec } from '../setupDocument.ts'
+import { listNodesWithRetry } from './nodeOperations.ts'
+
+/** Matches managers by swarm ID or setup label, and other nodes by their node ID or known managers. */
+export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
+  if (membership.state === 'inactive') return false
+  if (membership.swarmId !== null) {
+    if (spec.swarmId !== null) return membership.swarmId === spec.swarmId
+    return spec.kind === 'new' && membership.swarmLabels[setupLabel] === spec.setupId
+  }
+  const known = new Set([...spec.managers, ...Object.values(spec.nodeIds)])
+  if (membership.nodeId !== null && known.has(membership.nodeId)) return true
+  return membership.managers.some(({ nodeId }) => known.has(nodeId))
+}
+
+/**
+ * True if the server has fully or partially joined this run's swarm. A partial join to another swarm shows in
+ * its node ID or known managers. If it has neither, the join has only just started.
+ */
+export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boolean {
+  if (isInTargetSwarm(membership, spec)) return true
+  if (membership.state !== 'pending' && membership.state !== 'error') return false
+  // Until a manager responds, the daemon knows only the address that it was told to join.
+  const usesOurJoinAddress = membership.managers.some(
+    ({ nodeId, address }) => nodeId === '' && spec.doors.includes(address),
+  )
+  return usesOurJoinAddress || (membership.nodeId === null && membership.managers.length === 0)
+}
+
+/**
+ * Docker creates a swarm first and applies its labels and settings shortly after. A power loss in between leaves
+ * an empty, unlabeled, single-node swarm. Callers treat it as this run's if the run had started an init there.
+ */
+export async function isPartiallyCreated(
+  engine: Engine,
+  { manager, swarmLabels }: SwarmMembership,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (!manager || Object.keys(swarmLabels).length > 0) return false
+  const isEmpty = async (kind: 'services' | 'secrets' | 'configs'): Promise<boolean> => {
+    const about = `the ${kind}`
+    return (
+      parseList(await engineRequest(engine, { method: 'GET', path: `/${kind}`, about }, signal), about)
+        .length === 0
+    )
+  }
+  const [nodes, ...empty] = await Promise.all([
+    listNodesWithRetry(engine, signal),
+    isEmpty('services'),
+    isEmpty('secrets'),
+    isEmpty('configs'),
+  ])
+  return nodes.length === 1 && empty.every(Boolean)
+}
+
+export function otherSwarmError(name: string, membership: SwarmMembership): AppError {
+  const managers = membership.managers.map(({ address }) => address).join(', ')
+  const suffix =
+    membership.swarmId !== null
+      ? ` (${membership.swarmId})`
+      : managers === ''
+        ? ''
+        : `, with the managers ${managers}`
+  return new AppError('swarm.already', `${name} is already in another swarm${suffix}.`, {
+    hint: 'Remove the server from that swarm first, or remove it from this setup.',
+    details: {
+      machine: name,
+      swarmId: membership.swarmId,
+      managers: membership.managers.map(({ address }) => address),
+    },
+  })
+}
+
+/** Throws `swarm.locked`. A locked daemon does not report its swarm, so it is unsafe to join or remove it. */
+export function assertUnlocked(name: string, membership: SwarmMembership): void {
+  if (membership.state !== 'locked') return
+  throw new AppError('swarm.locked', `${name} is in a swarm and has been locked since Docker started.`, {
+    hint: `Run docker swarm unlock on the server with that swarm's unlock key, then try again. If you no longer need that swarm, run docker swarm leave --force instead.`,
+  })
+}

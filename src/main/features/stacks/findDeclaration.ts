@@ -1,0 +1,42 @@
+// Finds where a network, volume, secret or config is declared, so that a finding can link to that line.
+import type { ComposeLocation, PlanFinding, StackSource } from '../../../shared/model/stack.ts'
+import type { ComposeFile } from '../../core/compose/composeFile.ts'
+import { engineName } from '../../core/compose/convert/convertContext.ts'
+
+const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', config: 'configs' } as const
+type Declared = keyof typeof sections
+const isDeclared = (kind: PlanFinding['kind']): kind is Declared => kind !== undefined && kind in sections
+
+/** Maps an object's Docker name back to its key in the Compose file. */
+export const findComposeKey = (file: ComposeFile, stack: string, kind: Declared, name: string): string | undefined =>
+  Object.entries(file[sections[kind]]).find(([key, each]) => engineName(stack, key, each) === name)?.[0]
+
+/** Returns null for other kinds of object, and for declarations that share a line (flow style). */
+export function findDeclaration(
+  file: ComposeFile,
+  source: StackSource,
+  stack: string,
+  { kind, item }: Pick<PlanFinding, 'kind' | 'item'>,
+): ComposeLocation | null {
+  if (!isDeclared(kind) || item === null) return null
+  const key = findComposeKey(file, stack, kind, item)
+  if (key === undefined) return null
+  return source.compose.flatMap((path) => findInFile(source, path, sections[kind], key) ?? [])[0] ?? null
+}
+
+function findInFile(source: StackSource, path: string, section: string, key: string): ComposeLocation | null {
+  const lines = source.files.find((each) => each.path === path)?.text.split(/\r?\n/) ?? []
+  const start = lines.findIndex(
+    (line) => line.startsWith(section) && /^\s*:/.test(line.slice(section.length)),
+  )
+  if (start === -1) return null
+  for (let at = start + 1; at < lines.length; at += 1) {
+    const line = lines[at] ?? ''
+    if (/^[^\s#]/.test(line)) return null
+    const [, indent = '', name = ''] = /^(\s+)["']?([\w.-]+)["']?\s*:/.exec(line) ?? []
+    if (name !== key) continue
+    const column = indent.length + 1
+    return { file: path, line: at + 1, column, endLine: at + 1, endColumn: column + key.length }
+  }
+  return null
+}

@@ -1,0 +1,70 @@
+// Finds published ports that a container on a node already uses. Swarm tracks only its own services, so a
+// host-mode task fails on that node. An ingress port takes over, because its iptables rules come first.
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { findEligibleNodes, publishedPorts, type PublishedPort } from '../services/index.ts'
+import type { PortHolder, NodeInspection } from './inspectNodes.ts'
+
+export interface PortCheckContext {
+  readonly wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
+  /** The stack's current services. Their containers release their ports during the deploy. */
+  readonly own: ReadonlySet<string>
+  readonly nodes: readonly SwarmNode[]
+  readonly holders: NodeInspection['holders']
+}
+
+/** Returns one finding per port and owner, which lists all affected nodes. */
+export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext): PlanFinding[] {
+  return wanted.flatMap(({ name, spec }) =>
+    publishedPorts(name, spec).flatMap((port) => {
+      // Every node is part of the routing mesh, even if it runs no task of the service.
+      const candidates = port.host ? findEligibleNodes(name, spec, nodes) : nodes
+      const conflicts = candidates.flatMap(({ id, hostname }) =>
+        (holders.get(id) ?? [])
+          .filter((each) => each.port === port.port && isConflict(each, port, own))
+          .map(({ container, service }) => ({ hostname, container, service })),
+      )
+      return [...Map.groupBy(conflicts, ({ container, service }) => service ?? container).values()].map((group) =>
+        finding(
+          port,
+          group.map(({ hostname }) => hostname),
+          group[0]?.service ?? null,
+          group[0]?.container ?? '',
+        ),
+      )
+    }),
+  )
+}
+
+/** An ingress port that another service uses is reported elsewhere as an error, because Swarm rejects it. */
+const isConflict = ({ service }: PortHolder, port: PublishedPort, own: ReadonlySet<string>): boolean =>
+  service === null || (port.host && !own.has(service))
+
+function finding(
+  { service: name, port, host }: PublishedPort,
+  hostnames: readonly string[],
+  service: string | null,
+  container: string,
+): PlanFinding {
+  const [owner, effect] =
+    service !== null
+      ? [`the service ${service}`, `tasks of ${name} cannot be scheduled there`]
+      : [
+          `the container ${container}`,
+          host
+            ? `tasks of ${name} will fail there`
+            : `the routing mesh will take it over, so ${container} will be unreachable on that port`,
+        ]
+  return {
+    severity: 'warning',
+    code: 'plan.portHeld',
+    message: `Port ${port} on ${formatList(hostnames)} is taken by ${owner}: ${effect}.`,
+    hint: host
+      ? `Publish another port, free this one, or add a constraint that keeps ${name} off these nodes.`
+      : 'Publish another port, or change the container’s port.',
+    item: name,
+    place: null,
+  }
+}

@@ -1,0 +1,95 @@
+// Queries each node for facts that managers do not have: the stack's volumes, and containers that use its
+// published ports. Slow nodes are skipped.
+import type { ActionTools, FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { stackOf } from '../../core/docker/fieldSchemas.ts'
+import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../storage/index.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { optionsWithDriver } from './desiredVolumes.ts'
+
+/** For all nodes together. */
+const TIMEOUT_MS = 4000
+/** Port checks only produce warnings, which are not worth a long wait. */
+const PORTS_ONLY_TIMEOUT_MS = 1000
+const CONCURRENCY = 8
+
+/** A running container that has published a port on its node. */
+export interface PortHolder {
+  readonly container: string
+  /** Null for a standalone container. */
+  readonly service: string | null
+  /** For example, `80/tcp`. */
+  readonly port: string
+}
+
+export interface NodeInspection {
+  readonly volumes: VolumesByNode
+  /** By node ID. */
+  readonly holders: ReadonlyMap<string, readonly PortHolder[]>
+}
+
+export interface NodeQuery {
+  /** Volume names to look for, in addition to the volumes that the stack created. */
+  readonly volumes: ReadonlySet<string>
+  /** For example, `80/tcp`. */
+  readonly ports: ReadonlySet<string>
+  /** Only these nodes; all if omitted. */
+  readonly nodeIds?: readonly string[] | undefined
+}
+
+/** Lists the containers of every ready node, and its volumes if the stack has any. Never throws. */
+export async function inspectNodes(
+  state: ClusterState,
+  stack: string,
+  { volumes: names, ports, nodeIds }: NodeQuery,
+  nodeHost: ActionTools['nodeHost'],
+  signal: AbortSignal,
+): Promise<NodeInspection> {
+  const volumes = new Map<string, readonly FoundVolume[]>()
+  const holders = new Map<string, readonly PortHolder[]>()
+  if (names.size === 0 && ports.size === 0) return { volumes, holders }
+  const timeout = AbortSignal.timeout(names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS)
+  const deadline = AbortSignal.any([signal, timeout])
+  const nodes = [...state.nodes.values()].filter(
+    (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),
+  )
+  const inspection = forEachConcurrent(nodes, CONCURRENCY, async ({ id }) => {
+    try {
+      const engine = await (await nodeHost(id, deadline)).engine(deadline)
+      const containers = listNodeContainers(engine, deadline)
+      const [all, nodeVolumes] = await Promise.all([
+        containers,
+        names.size === 0 ? null : listNodeVolumes(engine, false, deadline, containers),
+      ])
+      holders.set(id, holdersOf(all, ports))
+      if (nodeVolumes === null) return
+      volumes.set(
+        id,
+        nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
+          const owner = stackOf(labels)
+          if (owner !== stack && !names.has(name)) return []
+          return [{ name, stack: owner, options: optionsWithDriver(driver, options), passwordMark }]
+        }),
+      )
+    } catch {
+      // The plan reports this node as not checked. The Volumes page shows the reason.
+    }
+  })
+  // A node that hangs must not block the plan.
+  await Promise.race([
+    inspection,
+    new Promise((resolve) => deadline.addEventListener('abort', resolve, { once: true })),
+  ])
+  // Return copies, so that late responses cannot change the plan.
+  return { volumes: new Map(volumes), holders: new Map(holders) }
+}
+
+const holdersOf = (containers: readonly EngineContainer[], ports: ReadonlySet<string>): PortHolder[] =>
+  containers
+    .filter(({ running }) => running)
+    .flatMap(({ name, service, ports: published }) =>
+      // Docker lists IPv4 and IPv6 bindings separately.
+      [...new Set(published)]
+        .filter((port) => ports.has(port))
+        .map((port) => ({ container: name, service, port })),
+    )

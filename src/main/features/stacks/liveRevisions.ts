@@ -1,0 +1,63 @@
+// Finds the revision that each live service is running. After a failed, stopped or rolled-back deploy, the
+// services of a stack can be on different revisions.
+import { canonicalizeSpec, findDrift, serviceFields, type FieldDigests } from '../services/index.ts'
+import { networkNames, type LiveSwarm } from './liveStack.ts'
+import { isAutoscaled, type AutoscaledServices } from './autoscaledReplicas.ts'
+import type { StoredRevision } from './revisionTable.ts'
+
+export interface ServiceRevision {
+  readonly deployedBy: StoredRevision
+  /** Names of the fields that were changed manually. */
+  readonly drift: readonly string[]
+}
+
+export interface LiveRevisions {
+  /** By service name. Omits services that Swarmdeck did not deploy. */
+  readonly services: ReadonlyMap<string, ServiceRevision>
+  /** The newest revision that any service is running. */
+  readonly newest: StoredRevision | null
+  /** The newest revision that was fully deployed, which is the target of an undo. */
+  readonly lastComplete: StoredRevision | null
+}
+
+/**
+ * @param history newest first
+ * @param scaledByLoad autoscaled services, whose replica count is not drift
+ */
+export function findLiveRevisions(
+  history: readonly StoredRevision[],
+  live: LiveSwarm,
+  stack: string,
+  scaledByLoad: AutoscaledServices = new Set(),
+): LiveRevisions {
+  const converged = history.findIndex(({ revision }) => revision.outcome === 'converged')
+  const candidates = converged === -1 ? history : history.slice(0, converged + 1)
+  const names = networkNames(live.networks)
+  const services = new Map<string, ServiceRevision>()
+  for (const service of live.services) {
+    const { name, spec, stack: owner } = service
+    if (owner !== stack) continue
+    const countsAsDrift = (field: string): boolean => field !== 'replicas' || !isAutoscaled(scaledByLoad, service)
+    const liveFields = serviceFields(canonicalizeSpec(spec, names))
+    const [nearest] = candidates
+      .flatMap((by) => {
+        const deployed = by.document.digests[name]
+        return deployed === undefined ? [] : [{ by, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
+      })
+      // The sort is stable, so the newer revision wins a tie.
+      .toSorted((a, b) => a.drift.length - b.drift.length)
+    if (nearest !== undefined) services.set(name, nearest)
+  }
+  const inUse = new Set([...services.values()].map(({ deployedBy }) => deployedBy))
+  const isComplete = (each: StoredRevision): boolean =>
+    each.revision.outcome === 'converged' ||
+    Object.keys(each.document.digests).every((name) => services.get(name)?.deployedBy === each)
+  return {
+    services,
+    newest: candidates.find((each) => inUse.has(each)) ?? null,
+    lastComplete: inUse.size === 0 ? null : (candidates.find(isComplete) ?? null),
+  }
+}
+
+export const getDeployedDigests = ({ services }: LiveRevisions): FieldDigests =>
+  Object.fromEntries([...services].map(([name, { deployedBy }]) => [name, deployedBy.document.digests[name] ?? {}]))

@@ -1,0 +1,273 @@
+// Plan checks for names, service modes, bind mounts, images, health checks and drift.
+import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { StackRequests } from '../../core/compose/stackRequests.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
+import { type NamedService, sharedNames } from '../../../shared/network/sharedNames.ts'
+import { formatDuration } from '../../../shared/text/units.ts'
+import { findEligibleNodes, type PublishedPort } from '../services/index.ts'
+import { type LiveSwarm, networkNames } from './liveStack.ts'
+import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { DesiredService } from './pendingPlans.ts'
+import { getPath, listOf, numberOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
+import { getCredentialSource } from './serviceCredentials.ts'
+import type { LiveRevisions } from './liveRevisions.ts'
+
+const finding = (
+  severity: PlanFinding['severity'],
+  code: string,
+  item: string | null,
+  message: string,
+  hint: string,
+): PlanFinding => ({ severity, code, message, hint, item, place: null })
+
+/** A service name is a DNS label (63 characters). Secret and config names can have 64. */
+export function findLongNames(requests: StackRequests): PlanFinding[] {
+  const checkLength = (kind: string, name: string, maxLength: number): PlanFinding[] =>
+    name.length <= maxLength
+      ? []
+      : [
+          finding(
+            'error',
+            'plan.nameTooLong',
+            name,
+            `The ${kind} name ${name} has ${name.length} characters. The maximum is ${maxLength}.`,
+            'Shorten its name or the stack’s name.',
+          ),
+        ]
+  return [
+    ...requests.services.flatMap(({ name }) => checkLength('service', name, 63)),
+    ...requests.secrets.flatMap(({ name }) => checkLength('secret', name, 64)),
+    ...requests.configs.flatMap(({ name }) => checkLength('config', name, 64)),
+  ]
+}
+
+/** Warns about ingress ports if the routing mesh is known not to work on some nodes. */
+export function findMeshProblems(wanted: readonly PublishedPort[], state: ClusterState): PlanFinding[] {
+  const nodes = findNodesWithoutMesh(state)
+  const ingressPorts = wanted.filter(({ host }) => !host)
+  if (nodes.length === 0) return []
+  return [...Map.groupBy(ingressPorts, ({ service }) => service)].map(([service, ports]) =>
+    finding(
+      'warning',
+      'plan.noMesh',
+      service,
+      `Port ${formatList(ports.map(({ port }) => port))} of ${service} will not respond on ${formatList(nodes)}: ${meshCause}.`,
+      `${meshRemedy}.`,
+    ),
+  )
+}
+
+export function findModeChanges(services: readonly DesiredService[]): PlanFinding[] {
+  return services.flatMap(({ name, spec, live }) => {
+    if (live === null) return []
+    const mode = (of: unknown): string => Object.keys(recordOf(getPath(of, 'Mode')))[0] ?? 'Replicated'
+    const [now, after] = [mode(live.spec), mode(spec)]
+    if (now === after) return []
+    return [
+      finding(
+        'error',
+        'plan.modeChanged',
+        name,
+        `Swarm cannot change the mode of ${name} from ${now.toLowerCase()} to ${after.toLowerCase()}.`,
+        'Remove the service first, then deploy again.',
+      ),
+    ]
+  })
+}
+
+export function findNameConflicts(services: readonly DesiredService[], stack: string): PlanFinding[] {
+  return services.flatMap(({ name, live }) =>
+    live === null || live.stack === stack
+      ? []
+      : [
+          finding(
+            'error',
+            'plan.nameTaken',
+            name,
+            `A service named ${name} already exists outside this stack.`,
+            'Rename the stack or the service.',
+          ),
+        ],
+  )
+}
+
+export function findBindMounts(services: readonly DesiredService[]): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const paths = listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
+      .filter((mount) => getPath(mount, 'Type') === 'bind')
+      .map((mount) => textOf(getPath(mount, 'Source')))
+    if (paths.length === 0) return []
+    return [
+      finding(
+        'note',
+        'plan.bindMount',
+        name,
+        `${name} mounts ${formatList(paths)} from the node it runs on.`,
+        'The path must exist on every node that can run the service. Swarm does not sync its content.',
+      ),
+    ]
+  })
+}
+
+export function findImageProblems(
+  services: readonly DesiredService[],
+  lookedUp: ReadonlyMap<string, ResolvedImage>,
+): PlanFinding[] {
+  return services.flatMap(({ name, image, live, changes }) => {
+    const { warning = null, isLoginRefused = false, missing } = lookedUp.get(image) ?? {}
+    if (warning === null) return []
+    if (isLoginRefused) {
+      const message =
+        live === null || getCredentialSource(live, image) === null
+          ? 'The service will not get these credentials.'
+          : 'The service keeps its current credentials.'
+      const hint = `${message} Log in again under Settings ▸ Registries.`
+      return [finding('warning', 'plan.imageUnresolved', name, warning, hint)]
+    }
+    if (missing !== undefined && (live === null || getCredentialSource(live, image) === null)) {
+      const message = `The tasks of ${name} cannot start: ${missing}.`
+      const hint =
+        'Check the image name and tag, push the image, or log in under Settings ▸ Registries. Only nodes that already have the image can run it.'
+      return [finding('warning', 'plan.imageMissing', name, message, hint)]
+    }
+    const restarts = live !== null && changes
+    return [
+      finding(
+        'warning',
+        'plan.imageUnresolved',
+        name,
+        warning,
+        restarts
+          ? 'Its tasks will restart, as with docker stack deploy. To keep the running digest, resolve only images that changed.'
+          : 'Check the image name, the registry and your credentials.',
+      ),
+    ]
+  })
+}
+
+/** Docker before 25 accepts a start interval but ignores it, so the first check runs after a full interval. */
+export function findIgnoredStartIntervals(
+  services: readonly DesiredService[],
+  nodes: readonly SwarmNode[],
+): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const check = getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
+    const [startInterval, interval] = [numberOf(getPath(check, 'StartInterval')), numberOf(getPath(check, 'Interval')) || 30e9]
+    const old = findEligibleNodes(name, spec, nodes).filter(ignoresStartInterval)
+    const [first] = old
+    if (startInterval === 0 || startInterval >= interval || first === undefined) return []
+    const where = old.length === 1 ? first.hostname : `${first.hostname} and ${old.length - 1} more`
+    return [
+      finding(
+        'warning',
+        'plan.startInterval',
+        name,
+        `${where} ${old.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. There, ${name} is checked for the first time after ${formatDuration(interval)}, and counts as starting until then.`,
+        'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
+      ),
+    ]
+  })
+}
+
+/** Finds network aliases that a service shares with a service of another stack. */
+export function findSharedNames(
+  wanted: readonly DesiredService[],
+  stack: string,
+  live: Pick<LiveSwarm, 'services' | 'networks'>,
+): PlanFinding[] {
+  const names = networkNames(live.networks)
+  const idOf = (network: string): string => names.get(network) ?? network
+  const own = new Set(wanted.map(({ name }) => name))
+  const named = (name: string, owner: string | null, spec: unknown): NamedService => ({
+    name,
+    stack: owner,
+    aliases: Object.fromEntries(
+      listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) => [
+        textOf(getPath(each, 'Target')),
+        listOf(getPath(each, 'Aliases')).map(textOf),
+      ]),
+    ),
+  })
+  const shared = sharedNames(
+    [
+      ...wanted.map(({ name, spec }) => named(name, stack, spec)),
+      ...live.services.flatMap((each) =>
+        own.has(each.name) ? [] : [named(each.name, each.stack, each.spec)],
+      ),
+    ],
+    idOf,
+  )
+  return shared.flatMap(({ network, name, services }) => {
+    const mine = services.find((each) => own.has(each))
+    const others = services.filter((each) => !own.has(each))
+    if (mine === undefined || others.length === 0) return []
+    return [
+      finding(
+        'warning',
+        'plan.sharedName',
+        mine,
+        `On the network ${network}, ${name} also resolves to ${formatList(others)}, so requests may reach the wrong service.`,
+        `Use ${mine} as the address, or disconnect one of the services from ${network}.`,
+      ),
+    ]
+  })
+}
+
+export function findDrift({ services }: LiveRevisions): PlanFinding[] {
+  return [...services].flatMap(([name, { deployedBy, drift }]) =>
+    drift.length === 0
+      ? []
+      : [
+          finding(
+            'warning',
+            'plan.drift',
+            name,
+            `${name} has changed since revision ${deployedBy.revision.number} was deployed: ${formatList(drift)}.`,
+            'Deploying reverts these changes. To keep them, add them to the file.',
+          ),
+        ],
+  )
+}
+
+/** @param orphans services that are in the stack but not in the file */
+export function findOrphanedServices(orphans: readonly string[], prune: boolean): PlanFinding[] {
+  if (orphans.length === 0 || prune) return []
+  return [
+    finding(
+      'note',
+      'plan.notInFile',
+      null,
+      `${formatList(orphans)} ${orphans.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${orphans.length === 1 ? 'It' : 'They'} will not be removed.`,
+      'Prune to remove services that are no longer in the file.',
+    ),
+  ]
+}
+
+/** The labels of swarm-cronjob schedule nothing unless it runs or is part of the stack. */
+export function findCronjobLabels(
+  wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  { services }: Pick<ClusterState, 'services'>,
+): PlanFinding[] {
+  const jobs = wanted.filter(({ spec }) => isTrueLabel(textOf(getPath(spec, 'Labels', 'swarm.cronjob.enable'))))
+  const [first] = jobs
+  if (first === undefined) return []
+  const added = wanted.map(({ spec }) => ({
+    image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+    desired: 1,
+  }))
+  if (findSchedulers([...services.values(), ...added]).length > 0) return []
+  return [
+    {
+      severity: 'note',
+      code: 'plan.cronjobLabels',
+      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} schedule nothing without a rule.`,
+      hint: 'After the deploy, create rules from the labels on the Automation page.',
+      item: first.name,
+      place: null,
+    },
+  ]
+}

@@ -1,0 +1,160 @@
+// Plans a stack's networks. Like the Docker CLI, a deploy never updates an existing network.
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import { findNodeSubnetConflict, validateSubnets } from '../../../shared/network/networkCheck.ts'
+import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
+import { getPath, listOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
+import type { LiveNetwork } from './liveStack.ts'
+import type { Planned } from './planObjects.ts'
+
+const noRestart = { restarts: false, tasks: 0 } as const
+
+interface ClusterInfo {
+  /** The name of the manager that `live` was read from. */
+  readonly manager: string
+  readonly nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>
+}
+
+/** `wanted` in the result lists the networks to create. */
+export function planNetworks(
+  requests: StackRequests['networks'],
+  live: readonly LiveNetwork[],
+  stack: string,
+  { manager, nodes }: ClusterInfo,
+): Planned<StackRequests['networks'][number]> {
+  const planned = requests.map((request) => {
+    const found = live.find(({ name, stack: owner }) => name === request.name && owner === stack)
+    const fields = networkFields(request.body)
+    const base = { kind: 'network', name: request.name, fieldCount: fields.length, ...noRestart } as const
+    if (found === undefined) {
+      const added = fields.map(([name, after]) => ({ name, now: null, after, drift: false }))
+      return {
+        item: { ...base, id: null, verb: 'create' as const, fields: added, note: '' },
+        finding: [...findNameConflict(request, live, manager), ...subnetFindings(request, live, nodes)],
+        request,
+      }
+    }
+    const differences = networkDifferences(request.body, found)
+    return {
+      item: {
+        ...base,
+        id: found.id,
+        verb: 'leave' as const,
+        fields: [],
+        note: differences.length === 0 ? '' : 'Will not be changed',
+      },
+      finding: differences.length === 0 ? [] : [networkDiffers(request.name, differences)],
+      request: null,
+    }
+  })
+  return {
+    items: planned.map(({ item }) => item),
+    findings: planned.flatMap(({ finding }) => finding),
+    wanted: planned.flatMap(({ request }) => request ?? []),
+  }
+}
+
+const subnetsOf = (body: Json): string[] =>
+  listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))
+
+/** Swarm accepts an overlapping subnet but never allocates addresses from it, so tasks wait forever. */
+function subnetFindings(
+  { name, body }: StackRequests['networks'][number],
+  live: readonly LiveNetwork[],
+  nodes: ClusterInfo['nodes'],
+): PlanFinding[] {
+  const requested = subnetsOf(body).filter((subnet) => subnet !== '')
+  const base = { item: name, kind: 'network', place: null } as const
+  const swarm = live.filter(({ scope }) => scope === 'swarm')
+  const errors = validateSubnets(
+    requested.map((subnet) => ({ subnet })),
+    swarm,
+  ).map(({ message }) => ({
+    ...base,
+    severity: 'error' as const,
+    code: 'plan.subnet',
+    message: `Network ${name} cannot have the subnet ${requested.join(', ')}: ${message}`,
+    hint: 'Choose a free subnet, or omit it to let Swarm choose.',
+  }))
+  const nodeOverlaps = requested.flatMap((subnet) => findNodeSubnetConflict(subnet, nodes) ?? [])
+  return [
+    ...errors,
+    ...nodeOverlaps.map((message) => ({
+      ...base,
+      severity: 'warning' as const,
+      code: 'plan.subnet',
+      message: `Network ${name}: ${message}`,
+      hint: 'Choose another subnet, or omit it to let Swarm choose.',
+    })),
+  ]
+}
+
+const networkDiffers = (name: string, differences: readonly string[]): PlanFinding => ({
+  severity: 'warning',
+  code: 'plan.networkDiffers',
+  message: `Network ${name} already exists with different settings (${differences.join(', ')}). Swarm cannot update a network, so it will not be changed.`,
+  hint: 'Remove the stack first, or rename the network.',
+  item: name,
+  place: null,
+})
+
+/** Converts the body of POST /networks/create to fields with their Compose names. */
+export function networkFields(body: Json): Array<readonly [string, string]> {
+  const subnets = subnetsOf(body)
+  return [
+    ['driver', textOf(body['Driver']) || 'overlay'],
+    ...(body['Internal'] === true ? ([['internal', 'true']] as const) : []),
+    ...(body['Attachable'] === true ? ([['attachable', 'true']] as const) : []),
+    ...(subnets.length === 0 ? [] : ([['ipam.subnets', subnets.join(', ')]] as const)),
+    ...Object.entries(recordOf(body['Options'])).map(
+      ([key, value]) => [`driver_opts.${key}`, String(value)] as const,
+    ),
+  ]
+}
+
+function networkDifferences(body: Json, live: LiveNetwork): string[] {
+  const subnets = subnetsOf(body)
+  // Ignore options that Docker adds, such as the VXLAN ID.
+  const options = Object.entries(recordOf(body['Options'])).some(
+    ([key, value]) => live.options[key] !== value,
+  )
+  return [
+    ...((textOf(body['Driver']) || 'overlay') === live.driver ? [] : ['driver']),
+    ...((body['Internal'] === true) === live.internal ? [] : ['internal']),
+    ...((body['Attachable'] === true) === live.attachable ? [] : ['attachable']),
+    ...(subnets.length === 0 || stableStringify(subnets) === stableStringify(live.subnets) ? [] : ['subnet']),
+    ...(options ? ['options'] : []),
+  ]
+}
+
+function findNameConflict(
+  { name, body }: StackRequests['networks'][number],
+  live: readonly LiveNetwork[],
+  manager: string,
+): PlanFinding[] {
+  const holders = live.filter((each) => each.name === name)
+  const taken = {
+    severity: 'error',
+    code: 'plan.nameTaken',
+    item: name,
+    kind: 'network',
+    place: null,
+  } as const
+  if (holders.some(({ scope }) => scope === 'swarm')) {
+    return [
+      {
+        ...taken,
+        message: `A network named ${name} already exists outside this stack.`,
+        hint: 'Rename the network, or mark it as external to use the existing one.',
+      },
+    ]
+  }
+  // With CheckDuplicate off, older Docker versions create the swarm network alongside the local one.
+  if (holders.length === 0 || body['CheckDuplicate'] === false) return []
+  return [
+    {
+      ...taken,
+      message: `A local network named ${name} already exists on ${manager}, possibly from Docker Compose.`,
+      hint: `Take down the Compose project on that node, remove the network (docker network rm ${name}), or rename the stack or the network.`,
+    },
+  ]
+}

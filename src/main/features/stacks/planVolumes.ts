@@ -1,0 +1,319 @@
+// Plans a stack's volumes. Swarm does not create them: each node does when a task first mounts one. If the node
+// already has a volume with that name, it is reused and the options in the file are ignored.
+import { byName } from '../../../shared/text/byName.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PlanFinding, PlanItem, PlanVolume } from '../../../shared/model/stack.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { findEligibleNodes } from '../services/index.ts'
+import { getPath, recordOf } from '../../../shared/util/json.ts'
+import type { DesiredService } from './pendingPlans.ts'
+import type { LiveService } from './liveStack.ts'
+import type { FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
+import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
+
+export interface VolumePlanContext {
+  readonly stack: string
+  readonly wanted: readonly DesiredService[]
+  /** Services of the stack that are not in the files and will not be pruned. */
+  readonly orphans: readonly LiveService[]
+  /** All current services of the stack. */
+  readonly live: readonly LiveService[]
+  readonly nodeVolumes: VolumesByNode
+  readonly nodes: readonly SwarmNode[]
+}
+
+type Planned = { readonly items: PlanItem[]; readonly findings: PlanFinding[] }
+
+const itemDefaults = { kind: 'volume', id: null, restarts: false, tasks: 0 } as const
+
+/** Lists the mounted volumes first, then the stack's volumes that no service mounts. */
+export function planVolumes(context: VolumePlanContext): Planned {
+  const { wanted, orphans, live, nodeVolumes, nodes, stack } = context
+  const mounted = findDesiredVolumes(wanted)
+  const names = new Set([...mounted, ...findDesiredVolumes(orphans)].map(({ name }) => name))
+  const before = findDesiredVolumes(live)
+  const planned = mounted.map((volume) => planVolume(volume, context))
+  const knownNames = new Set([
+    ...before.map(({ name }) => name),
+    ...[...nodeVolumes.values()].flatMap((each) =>
+      each.flatMap((volume) => (volume.stack === stack ? [volume.name] : [])),
+    ),
+  ])
+  const unused = [...knownNames]
+    .filter((name) => !names.has(name))
+    .flatMap((name) => {
+      const on = nodes.filter(({ id }) => nodeVolumes.get(id)?.some((each) => each.name === name) === true)
+      return on.length === 0 ? [] : [planUnusedVolume(name, on, context, before)]
+    })
+  return {
+    items: [...planned, ...unused].map(({ item }) => item),
+    findings: [
+      ...wanted.flatMap((service) => findUnpinnedData(service, context)),
+      ...[...planned, ...unused].flatMap(({ findings }) => findings),
+    ],
+  }
+}
+
+/** Warns if a service with local volumes can run on several nodes. For a global service, that is intended. */
+function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: VolumePlanContext): PlanFinding[] {
+  const { name, spec } = service
+  const [mode = 'Replicated'] = Object.keys(recordOf(spec['Mode']))
+  const replicas = mode === 'Replicated' ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : 0
+  const eligible = replicas === 0 ? [] : findEligibleNodes(name, spec, nodes)
+  if (eligible.length < 2) return []
+  const holders = (volume: string): readonly SwarmNode[] =>
+    eligible.filter(({ id }) => nodeVolumes.get(id)?.some((each) => each.name === volume) === true)
+  const local = findDesiredVolumes([service]).filter(({ name: volume, asked }) => {
+    const [holder] = holders(volume)
+    const options = asked ?? nodeVolumes.get(holder?.id ?? '')?.find((each) => each.name === volume)?.options
+    return options !== undefined && volumeKind(options['driver'] ?? 'local', options) === 'local'
+  })
+  const [first] = local
+  if (first === undefined) return []
+  const volumes = formatList(local.map((each) => each.name))
+  const location = holders(first.name)[0]?.hostname ?? eligible[0]?.hostname ?? ''
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.dataStays',
+      message:
+        replicas === 1
+          ? `${name} may move to another node, and its data in ${volumes} does not move with it.`
+          : `The ${replicas} tasks of ${name} may run on different nodes, and each node has its own ${volumes}.`,
+      hint: `Pin it to one node with a constraint such as node.hostname == ${location}, or put the data on a network share.`,
+      item: name,
+      place: null,
+    },
+  ]
+}
+
+interface PlannedVolume {
+  readonly item: PlanItem
+  readonly findings: readonly PlanFinding[]
+}
+
+function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: VolumePlanContext): PlannedVolume {
+  const { name, asked, services } = volume
+  const users = wanted.filter((service) => services.includes(service.name))
+  const eligible = new Set(
+    users.flatMap((service) => findEligibleNodes(service.name, service.spec, nodes).map(({ id }) => id)),
+  )
+  const locations = findLocations(volume, nodes, nodeVolumes, eligible)
+  const existing = locations.filter(({ state }) => state === 'there' || state === 'differs')
+  const unread = locations.filter(({ state }) => state === 'unread')
+  const startsTasks = users.some(({ changes }) => changes)
+  // If a running service mounts the volume, assume that it exists even if no node could be checked.
+  const ranBefore = users.some(
+    ({ live }) => live !== null && findDesiredVolumes([live]).some((each) => each.name === name),
+  )
+  const isCreated = asked !== null && startsTasks && existing.length === 0 && (unread.length === 0 || !ranBefore)
+  const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
+  const share = asked === null ? existing.find(isShare) : undefined
+  const fields = isCreated
+    ? Object.entries(asked).map(([option, after]) => ({
+        name: option === 'driver' ? option : `driver_opts.${option}`,
+        now: null,
+        after,
+        drift: false,
+      }))
+    : []
+  return {
+    item: {
+      ...itemDefaults,
+      name,
+      verb: isCreated ? 'create' : 'leave',
+      fields,
+      fieldCount: asked === null ? 0 : Object.keys(asked).length,
+      note: share === undefined ? noteOf(locations, isCreated, kind) : shareNote(locations),
+      volume: { asked: asked === null ? null : { ...asked }, nodes: locations },
+    },
+    findings: [
+      ...findOptionMismatch(name, locations),
+      ...(share === undefined
+        ? []
+        : findMissingShare(
+            volume,
+            share,
+            locations,
+            nodes.filter(({ id }) => eligible.has(id)),
+          )),
+      ...(asked === null && existing.length === 0 && unread.length === 0 && locations.length > 0
+        ? [missingVolumeFinding(name, services)]
+        : []),
+    ],
+  }
+}
+
+type VolumeLocation = PlanVolume['nodes'][number]
+
+/** Covers every eligible node, and any other node that has the volume. */
+function findLocations(
+  volume: DesiredVolume,
+  nodes: readonly SwarmNode[],
+  seen: VolumesByNode,
+  eligible: ReadonlySet<string>,
+): VolumeLocation[] {
+  return nodes
+    .flatMap(({ id, hostname }): VolumeLocation[] => {
+      const read = seen.get(id)
+      const found = read?.find((each) => each.name === volume.name)
+      if (found !== undefined) {
+        const differs = differences(volume, found)
+        const state = differs.length > 0 ? 'differs' : 'there'
+        return [{ hostname, state, options: { ...found.options }, differs }]
+      }
+      const state = read === undefined ? 'unread' : 'absent'
+      return eligible.has(id) ? [{ hostname, state, options: {}, differs: [] }] : []
+    })
+    .toSorted((a, b) => byName(a.hostname, b.hostname))
+}
+
+/** Returns the differing option keys, plus `password` if the masked passwords differ. Empty if external. */
+function differences({ asked, passwordMark }: DesiredVolume, found: FoundVolume): string[] {
+  if (asked === null) return []
+  const keys = Object.keys({ ...asked, ...found.options }).filter((key) => asked[key] !== found.options[key])
+  return passwordMark === found.passwordMark ? keys : [...keys, 'password']
+}
+
+function noteOf(locations: readonly VolumeLocation[], isCreated: boolean, kind: string | null): string {
+  const named = (...states: readonly VolumeLocation['state'][]): string[] =>
+    locations.filter(({ state }) => states.includes(state)).map(({ hostname }) => hostname)
+  const existing = named('there', 'differs')
+  const others = named('absent')
+  const unread = named('unread')
+  const candidates = [...others, ...unread]
+  const where = isCreated
+    ? candidates.length === 0
+      ? 'No node can run its tasks yet'
+      : candidates.length === 1
+        ? `Created on ${formatList(candidates)} when its task starts`
+        : `Created on each of ${formatList(candidates)} when a task first runs there`
+    : existing.length === 0
+      ? others.length === 0 && unread.length > 0
+        ? `Unchanged; ${formatList(unread)} could not be checked`
+        : 'Not created yet, because no task has mounted it'
+      : `Stays on ${formatList(existing)}${others.length === 0 ? '' : `; created on ${formatList(others)} when a task moves there`}`
+  // Users need to know that local data does not follow a task to another node.
+  const localNote =
+    kind === 'local' && existing.length + candidates.length > 1
+      ? '. Each node keeps its own data, which tasks on other nodes cannot see'
+      : ''
+  return `${where}${localNote}`
+}
+
+function findOptionMismatch(name: string, locations: readonly VolumeLocation[]): PlanFinding[] {
+  const differ = locations.filter(({ state }) => state === 'differs')
+  if (differ.length === 0) return []
+  const keys = [...new Set(differ.flatMap(({ differs }) => differs))]
+  const on = formatList(differ.map(({ hostname }) => hostname))
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.volumeDiffers',
+      message: `The volume ${name} already exists on ${on} with different options (${formatList(keys)}). Tasks there will use the existing options.`,
+      hint: 'Migrate the volume to a new name, or remove it on that node while nothing uses it.',
+      item: name,
+      kind: 'volume',
+      place: null,
+    },
+  ]
+}
+
+const isShare = ({ options }: VolumeLocation): boolean =>
+  ['nfs', 'cifs'].includes(volumeKind(options['driver'] ?? 'local', options))
+
+function shareNote(locations: readonly VolumeLocation[]): string {
+  const names = (some: readonly VolumeLocation[]): string => formatList(some.map(({ hostname }) => hostname))
+  const absent = locations.filter(({ state }) => state === 'absent')
+  const rest = absent.length === 0 ? '' : `; a task on ${names(absent)} gets an empty local volume`
+  return `A share on ${names(locations.filter(isShare))}${rest}`
+}
+
+/** An external volume carries no options, so a node that does not know the share creates a local volume of that name. */
+function findMissingShare(
+  { name, services }: DesiredVolume,
+  share: VolumeLocation,
+  locations: readonly VolumeLocation[],
+  eligibleNodes: readonly SwarmNode[],
+): PlanFinding[] {
+  const withoutShare = (state: VolumeLocation['state']): SwarmNode[] =>
+    eligibleNodes.filter(({ hostname }) =>
+      locations.some((location) => location.hostname === hostname && location.state === state && !isShare(location)),
+    )
+  const [absent, local, unread] = [withoutShare('absent'), withoutShare('there'), withoutShare('unread')]
+  const known = [...absent, ...local]
+  if (known.length + unread.length === 0) return []
+  const names = (some: readonly SwarmNode[]): string => formatList(some.map(({ hostname }) => hostname))
+  const { driver = 'local', ...options } = share.options
+  // A password is masked here, so such a volume cannot be copied.
+  const canCreate = absent.length > 0 && extractPasswords(options).length === 0
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.shareMissing',
+      message:
+        known.length === 0
+          ? `The external volume ${name} is a share on ${share.hostname}, but ${names(unread)} could not be checked. On a node without it, ${formatList(services)} gets an empty local volume.`
+          : `The external volume ${name} is a share on ${share.hostname}, but on ${names(known)}, ${formatList(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
+      hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the share’s volume on those nodes under Storage, or declare it with driver_opts in the file.`,
+      item: name,
+      kind: 'volume',
+      place: null,
+      ...(canCreate && { newVolume: { name, nodes: absent.map(({ id }) => id), driver, options } }),
+    },
+  ]
+}
+
+const missingVolumeFinding = (name: string, services: readonly string[]): PlanFinding => ({
+  severity: 'warning',
+  code: 'plan.volumeMissing',
+  message: `The external volume ${name} does not exist on any node that can run ${formatList(services)}. Each node will create an empty local volume.`,
+  hint: 'Create it first on those nodes, or correct its name.',
+  item: name,
+  kind: 'volume',
+  place: null,
+})
+
+function planUnusedVolume(
+  name: string,
+  on: readonly SwarmNode[],
+  { stack, nodeVolumes }: VolumePlanContext,
+  before: readonly DesiredVolume[],
+): PlannedVolume {
+  const where = formatList(on.map(({ hostname }) => hostname))
+  const wasMounted = before.some((volume) => volume.name === name)
+  return {
+    item: {
+      ...itemDefaults,
+      name,
+      verb: 'leave',
+      fields: [],
+      fieldCount: 0,
+      note: `No service of ${stack} mounts it${wasMounted ? ' anymore' : ''}; it stays on ${where} with its data`,
+      volume: {
+        asked: null,
+        nodes: on.map(({ id, hostname }) => ({
+          hostname,
+          state: 'there' as const,
+          options: { ...nodeVolumes.get(id)?.find((each) => each.name === name)?.options },
+          differs: [],
+        })),
+      },
+    },
+    findings: wasMounted
+      ? [
+          {
+            severity: 'note',
+            code: 'plan.volumeLeft',
+            message: `The volume ${name} is no longer mounted; it stays on ${where} with its data.`,
+            hint: 'Remove it under Storage when you no longer need its data.',
+            item: name,
+            kind: 'volume',
+            place: null,
+          },
+        ]
+      : [],
+  }
+}

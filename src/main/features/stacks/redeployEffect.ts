@@ -1,0 +1,45 @@
+// The Docker CLI sends every service on every deploy, even if it is unchanged. That has effects: a job runs
+// again, exited tasks restart, and a paused update resumes.
+import { z } from 'zod'
+import { text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+
+/** From GET /services?status=true. */
+export interface RuntimeStatus {
+  /** How many times a job has run. Null if the service is not a job. */
+  readonly runs: number | null
+  readonly running: number
+  readonly desired: number
+  /** Whether the last update or rollback is paused. */
+  readonly paused: boolean
+}
+
+export const runtimeStatusRecord = z.looseObject({
+  ServiceStatus: z.looseObject({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero }).nullish(),
+  JobStatus: z.looseObject({ JobIteration: z.looseObject({ Index: numberOrZero }).nullish() }).nullish(),
+  UpdateStatus: z.looseObject({ State: text }).nullish(),
+})
+
+export const toRuntimeStatus = ({
+  ServiceStatus: counts,
+  JobStatus: job,
+  UpdateStatus: update,
+}: z.output<typeof runtimeStatusRecord>): RuntimeStatus => ({
+  runs: job === null || job === undefined ? null : (job.JobIteration?.Index ?? 0),
+  running: counts?.RunningTasks ?? 0,
+  desired: counts?.DesiredTasks ?? 0,
+  paused: update?.State.endsWith('paused') ?? false,
+})
+
+/** Returns a note and the number of tasks that start, or null if redeploying has no effect. */
+export function getRedeployEffect(
+  { runs, running, desired, paused }: RuntimeStatus,
+  tasks: number,
+): { readonly note: string; readonly tasks: number } | null {
+  if (runs !== null) return { note: 'Jobs run again on every deploy', tasks }
+  if (paused) return { note: 'Its paused update will resume', tasks }
+  if (running >= desired) return null
+  return {
+    note: `${running} of ${desired} ${desired === 1 ? 'task' : 'tasks'} running; exited tasks will restart`,
+    tasks: desired - running,
+  }
+}

@@ -1,0 +1,42 @@
+// Finds manual changes since a stack's last deploy, with the live and the deployed value of each field.
+import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
+import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../services/index.ts'
+import { loadStackRequests } from './compareRevisions.ts'
+import { maskFields, findSecretValues } from './maskVariables.ts'
+import { networkNames, type LiveSwarm } from './liveStack.ts'
+import type { StoredRevision } from './revisionTable.ts'
+import type { LiveRevisions } from './liveRevisions.ts'
+
+/** @param sourceOf returns a revision's files and variables, or null if the variables are lost */
+export function findStackDrift(
+  effective: LiveRevisions,
+  sourceOf: (revision: StoredRevision) => StackSource | null,
+  live: LiveSwarm,
+  stack: string,
+): ServiceDrift[] {
+  const names = networkNames(live.networks)
+  const sources = new Map(
+    [...new Set([...effective.services.values()].map(({ deployedBy }) => deployedBy))].map((by) => {
+      const source = sourceOf(by)
+      return [by, source === null ? null : { source, asked: loadStackRequests(source, stack) }]
+    }),
+  )
+  const values = findSecretValues([...sources.values()].flatMap((each) => each?.source ?? []))
+  return live.services.flatMap((service) => {
+    const found = effective.services.get(service.name)
+    if (found === undefined || found.drift.length === 0) return []
+    const deployed = found.deployedBy.document.digests[service.name] ?? {}
+    const liveFields = serviceFields(canonicalizeSpec(service.spec, names))
+    const spec = sources.get(found.deployedBy)?.asked?.services.find(({ name }) => name === service.name)?.spec
+    const deployedFields: Fields = spec === undefined ? new Map() : serviceFields(canonicalizeSpec(spec, names))
+    const digests = digestsOf(deployedFields)
+    const fields = found.drift.map((name) => ({
+      name,
+      now: liveFields.get(name)?.shown ?? null,
+      // Values added at deploy time, such as an image digest, cannot be recovered from the file.
+      after: digests[name] === deployed[name] ? (deployedFields.get(name)?.shown ?? null) : null,
+      drift: true,
+    }))
+    return [{ service: service.name, fields: maskFields(values, fields) }]
+  })
+}

@@ -1,0 +1,360 @@
+// Writes a change to a running service back to its stack's files, preserving comments, order and formatting.
+import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
+import { AppError } from '../../../shared/errors.ts'
+import { getPath, listOf, textOf as stringOf } from '../../../shared/util/json.ts'
+import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
+import type { StackRevision, StackSource } from '../../../shared/model/stack.ts'
+import { readSpecPairs } from '../../../shared/services/serviceSettings.ts'
+import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
+import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { YamlFile } from '../../core/compose/adapt/yamlFile.ts'
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
+import {
+  dropKey,
+  hasKey,
+  keyOf,
+  mapIn,
+  pairOf,
+  plainOf,
+  setKey,
+  textOf,
+  valueOf,
+  ensureMap,
+} from '../../core/compose/adapt/yamlNodes.ts'
+import { exportStack } from '../../core/compose/export/exportStack.ts'
+import { liveService, type LiveStack } from '../../core/compose/export/liveSchemas.ts'
+import { stripStackPrefix } from '../../core/compose/export/names.ts'
+import { readLiveStack } from '../../core/compose/export/readLiveStack.ts'
+import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { canonicalizeSpec, digestsOf, diffFields, serviceFields, type Fields } from '../services/index.ts'
+import { loadStackRequests } from './compareRevisions.ts'
+import { getRevisionSource } from './planRevision.ts'
+import { addRevision, outcomeOf } from './recordDeploy.ts'
+import type { StoredRevision } from './revisionTable.ts'
+import type { StackActionTools } from './tools.ts'
+
+export interface FileChange {
+  readonly path: string
+  readonly now: string
+  readonly after: string
+}
+
+interface SourceChange extends FileChange {
+  /** The revision's variables and those that the change adds. They must stay out of previews. */
+  readonly env: Readonly<Record<string, string>>
+}
+
+interface PreparedChange extends SourceChange {
+  /** The revision that the files come from. */
+  readonly from: StoredRevision
+  readonly swarmId: string
+  readonly networks: ReadonlyMap<string, string>
+}
+
+const imageLabel = 'deploy.labels.com.docker.stack.image'
+
+/** Applies the change to the files of the last deploy, or returns an error that explains why it cannot. */
+export async function prepareStackFileChange(
+  context: ActionContext<StackActionTools>,
+  specs: readonly [RawSpec, RawSpec],
+): Promise<PreparedChange | AppError> {
+  try {
+    return await prepareChange(context, specs)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'stack.fileUnchanged') return error
+    if (error instanceof RangeError) return fileUnchangedError('The file’s YAML aliases expand to too much data.')
+    throw error
+  }
+}
+
+async function prepareChange(
+  { engine, tools, signal }: ActionContext<StackActionTools>,
+  [before, after]: readonly [RawSpec, RawSpec],
+): Promise<PreparedChange> {
+  const stack = stackOf(labelMap.parse(before['Labels']))
+  if (stack === null) throw fileUnchangedError(`${before.Name} is not part of a stack.`)
+  const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
+  const [from] = tools.stacks.revisions.list(swarmId, stack)
+  if (from === undefined)
+    throw fileUnchangedError(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
+  const { number, outcome } = from.revision
+  // A partial deploy is not a safe base for changes, but a failed update of a single service is.
+  if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
+    throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
+  const source = getRevisionSource(from, tools.stacks)
+  if (source === null)
+    throw fileUnchangedError(`The variables of revision ${number} of ${stack} are no longer available.`)
+  const live = await readLiveStack(engine, { stack }, signal)
+  const networks = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
+  return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
+}
+
+/** The values of the variables that the change writes into the file in place of a share's password. Errors: `stack.fileUnchanged`. */
+function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
+  return Object.fromEntries(
+    listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
+      const volume = stringOf(getPath(mount, 'Source'))
+      const variable = passwordVariable(stripStackPrefix(stack, volume) ?? volume)
+      const uses = (text: string): number => text.split(`\${${variable}}`).length - 1
+      if (uses(after) === uses(now)) return []
+      const [password] = extractPasswords({
+        o: stringOf(getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
+      })
+      if (password === undefined || uses(after) > 1)
+        throw fileUnchangedError(`The password of ${volume} cannot be stored as the variable ${variable}.`)
+      return [[variable, password.slice(password.indexOf('=') + 1)]]
+    }),
+  )
+}
+
+/** Saves the changed files as a new revision, whose outcome will be that of the service update. */
+export async function saveChangedFile(
+  { from, swarmId, networks, env, path, after: text }: PreparedChange,
+  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
+  [before, after]: readonly [RawSpec, RawSpec],
+): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
+  const { document, revision } = from
+  const [previous, next] = [before, after].map((spec) => digestsOf(serviceFields(canonicalizeSpec(spec, networks))))
+  const own = new Map(Object.entries(document.digests[after.Name] ?? {}))
+  // Update only the changed fields, so that earlier manual changes still count as drift.
+  for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
+    const now = next?.[field]
+    if (now === previous?.[field]) continue
+    if (now === undefined) own.delete(field)
+    else own.set(field, now)
+  }
+  const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
+  const added: StackRevision = await addRevision(
+    stacks,
+    swarmId,
+    {
+      stack: revision.stack,
+      who: caller.user,
+      via: caller.via,
+      document: {
+        ...document,
+        source: { ...document.source, files },
+        variables: Object.keys(env),
+        plan: null,
+        digests: { ...document.digests, [after.Name]: Object.fromEntries(own) },
+        images: { ...document.images, [after.Name]: imageOf(after) },
+        created: 0,
+        updated: 1,
+        removed: 0,
+      },
+    },
+    env,
+  )
+  await stacks.marks.save(added.id, stacks.marks.get(revision.id))
+  return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
+}
+
+/** Pure. Errors: `stack.fileUnchanged`. */
+export function applyChangeToFile(
+  source: StackSource,
+  live: LiveStack,
+  [before, after]: readonly [RawSpec, RawSpec],
+): SourceChange {
+  const name = stripStackPrefix(live.stack, before.Name) ?? before.Name
+  const known = new Map(readSpecPairs(before, 'env'))
+  const secret = readSpecPairs(after, 'env').find(
+    ([key, value]) => value !== known.get(key) && mayBeSecret(key, value),
+  )
+  if (secret !== undefined)
+    throw fileUnchangedError(`${secret[0]} may be a password, so it is not written to the file.`, variableHint)
+  const written = [before, after].map((Spec) => {
+    const services = [liveService.parse({ ID: before.Name, Spec })]
+    return new YamlFile('', exportStack({ ...live, services }).source.files[0]?.text ?? '').root
+  })
+  const [previous, next] = written.map((root) => root ?? new YAMLMap())
+  // Later Compose files override earlier ones.
+  for (const { path, text } of source.compose
+    .toReversed()
+    .flatMap((each) => source.files.filter((file) => file.path === each && file.encoding === 'utf8'))) {
+    const file = new YamlFile(path, text)
+    const services = mapIn(file.root, 'services')
+    if (file.root === null || services === null || !hasKey(services, name)) continue
+    const service = inlineValue(file, services, name)
+    if (!isMap(service) || previous === undefined || next === undefined) continue
+    applyMapDiff(file, service, getOnlyService(previous), getOnlyService(next))
+    for (const section of ['networks', 'volumes', 'secrets', 'configs']) {
+      for (const { key, value } of mapIn(next, section)?.items ?? []) {
+        if (hasKey(mapIn(previous, section), keyOf(key)) || hasKey(mapIn(file.root, section), keyOf(key))) continue
+        setKey(ensureMap(file.root, section), keyOf(key), isNode(value) ? value : new Scalar(null))
+      }
+    }
+    const change = { path, now: text, after: restoreSpacing(text, new YamlFile(path, text).text(), file.text()) }
+    const env = { ...source.env, ...sharePasswords(live.stack ?? '', after, change) }
+    assertExactChange({ ...source, env }, change, live, [before, after])
+    return { ...change, env }
+  }
+  throw fileUnchangedError(`The files of ${live.stack ?? ''} have no service ${name}.`)
+}
+
+/**
+ * Restores the original spacing of unchanged lines.
+ * @param reformatted the file as the YAML library prints it without any change
+ */
+function restoreSpacing(text: string, reformatted: string, after: string): string {
+  const [previous, next] = [text.split('\n'), reformatted.split('\n')]
+  const indent = (line: string): number => line.length - line.trimStart().length
+  const lines = new Map<string, string>()
+  for (const [index, line] of previous.entries()) {
+    const written = next[index] ?? ''
+    if (previous.length === next.length && indent(line) === indent(written)) lines.set(written, line)
+  }
+  return after
+    .split('\n')
+    .map((line) => lines.get(line) ?? line)
+    .join('\n')
+}
+
+const variableHint = 'Set the new value as a variable in the next deploy.'
+
+const getOnlyService = (root: YAMLMap): YAMLMap => {
+  const service = mapIn(root, 'services')?.items[0]?.value
+  return isMap(service) ? service : new YAMLMap()
+}
+
+const isNode = (value: unknown): value is Node => isScalar(value) || isMap(value) || isSeq(value)
+const isSame = (one: unknown, other: unknown): boolean =>
+  JSON.stringify(plainOf(one)) === JSON.stringify(plainOf(other))
+
+/** Returns the value of a key. A value from an alias or merge key is first copied into the mapping. */
+function inlineValue(file: YamlFile, map: YAMLMap, key: string): unknown {
+  const own = pairOf(map, key)
+  if (own !== undefined) {
+    if (isAlias(own.value)) own.value = file.expand(own.value)
+    return own.value
+  }
+  const expanded = hasKey(map, '<<') ? file.expand(map) : null
+  const inherited = isMap(expanded) ? valueOf(expanded, key) : undefined
+  if (isNode(inherited)) setKey(map, key, inherited)
+  return inherited
+}
+
+/** Applies the difference between `previous` and `next` to a mapping in the file. */
+function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAMLMap): void {
+  for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
+    const [before, after] = [valueOf(previous, key), valueOf(next, key)]
+    if (isSame(before, after)) continue
+    const existing = inlineValue(file, own, key)
+    const areMaps = (isMap(before) || before === undefined) && (isMap(after) || after === undefined)
+    if (areMaps && isMap(existing)) {
+      applyMapDiff(file, existing, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
+      if (existing.items.length === 0) dropKey(own, key)
+    } else if (areMaps && isSeq(existing)) {
+      applyPairDiff(existing.items, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
+    } else if (isSeq(existing) && isSeq(before) && isSeq(after) && !orderedListKeys.has(key)) {
+      applyListDiff(existing.items, before.items, after.items, key === 'volumes' ? isSameTarget : isSame)
+    } else {
+      assertNoVariable(key, existing)
+      if (!isNode(after)) dropKey(own, key)
+      else if (isScalar(existing) && isScalar(after)) {
+        // Change the node in place to preserve its comment and quotes.
+        existing.value = after.value
+        if (existing.type?.startsWith('QUOTE') !== true) existing.type = after.type
+      } else setKey(own, key, after)
+    }
+  }
+}
+
+/** Order matters in these lists, so they are replaced as a whole. */
+const orderedListKeys: ReadonlySet<string> = new Set(['command', 'entrypoint', 'test'])
+
+/** For lists of `KEY=value` strings. */
+function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void {
+  for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
+    const [before, after] = [valueOf(previous, key), valueOf(next, key)]
+    if (isSame(before, after)) continue
+    const index = items.findIndex((item) => textOf(item)?.split('=')[0] === key)
+    const existing = items[index]
+    assertNoVariable(key, existing)
+    if (after === undefined) {
+      if (index !== -1) items.splice(index, 1)
+      continue
+    }
+    const text = `${key}=${textOf(after) ?? ''}`
+    if (isScalar(existing)) existing.value = text
+    else items.push(new Scalar(text))
+  }
+}
+
+/** A mount can be written in many ways, but no two have the same path in the container. */
+function isSameTarget(one: unknown, other: unknown): boolean {
+  const [first, second] = [one, other].map((mount) =>
+    isMap(mount) ? textOf(valueOf(mount, 'target')) : textOf(mount)?.split(':').slice(0, 2).at(-1),
+  )
+  return isSame(one, other) || (typeof first === 'string' && first === second)
+}
+
+/** Unchanged items keep their position, comments and formatting. */
+function applyListDiff(
+  items: unknown[],
+  previous: readonly unknown[],
+  next: readonly unknown[],
+  matches: typeof isSame,
+): void {
+  const added = next.filter((item) => !previous.some((each) => isSame(each, item)))
+  for (const removed of previous.filter((item) => !next.some((each) => isSame(each, item)))) {
+    const index = items.findIndex((item) => matches(item, removed))
+    if (index !== -1) items.splice(index, 1, ...added.splice(0, 1))
+  }
+  items.push(...added)
+}
+
+/** Never overwrite a variable reference: the variable may be a password, or be used in several places. */
+function assertNoVariable(key: string, node: unknown): void {
+  const [, name = ''] = /(?<!\$)(?:\$\$)*\$\{?([A-Za-z_]\w*)/.exec(JSON.stringify(plainOf(node)) ?? '') ?? []
+  if (name !== '') throw fileUnchangedError(`In the file, ${key} comes from the variable ${name}.`, variableHint)
+}
+
+/** Checks that the edited files produce the requested change and no other. */
+function assertExactChange(
+  source: StackSource,
+  { path, after: text }: FileChange,
+  live: LiveStack,
+  specs: readonly [RawSpec, RawSpec],
+): void {
+  const names = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
+  const fieldsOf = (spec: Readonly<Record<string, unknown>>): Fields => {
+    const fields = new Map(serviceFields(canonicalizeSpec(spec, names)))
+    // Deploying adds the digest, and keeps the image as it was written in a label.
+    const image = fields.get('image')
+    if (image) fields.set('image', { ...image, compare: image.compare.replace(/@[^"]*/, '') })
+    fields.delete(imageLabel)
+    return fields
+  }
+  const changed = {
+    ...source,
+    files: source.files.map((file) => (file.path === path ? { ...file, text } : file)),
+  }
+  const [now, updated] = [source, changed].map((each) => {
+    try {
+      const asked = loadStackRequests(each, live.stack ?? '')
+      return new Map(asked?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
+    } catch (error) {
+      throw error instanceof AppError
+        ? fileUnchangedError(`The changed file would be invalid: ${error.message}`)
+        : error
+    }
+  })
+  const [before, after] = specs.map(fieldsOf)
+  const { Name: name } = specs[0]
+  const wanted = diffFields(before ?? new Map(), after ?? new Map(), undefined).fields.map((each) => each.name)
+  const missing = wanted.filter((each) => updated?.get(name)?.get(each)?.compare !== after?.get(each)?.compare)
+  const others = [...(now ?? [])].flatMap(([service, fields]) =>
+    diffFields(fields, updated?.get(service) ?? new Map(), undefined)
+      .fields.filter((each) => service !== name || !wanted.includes(each.name))
+      .map((each) => each.name),
+  )
+  if (missing.length > 0) throw fileUnchangedError(`${formatList(missing)} cannot be changed in the file automatically.`)
+  if (others.length > 0) throw fileUnchangedError(`The change would also alter ${formatList(others)}.`)
+}
+
+const fileUnchangedError = (why: string, hint?: string): AppError =>
+  new AppError('stack.fileUnchanged', why, hint === undefined ? {} : { hint })

@@ -1,0 +1,46 @@
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { defineTemplate } from '../defineTemplate.ts'
+
+export const adguardHome = defineTemplate({
+  id: 'adguard-home',
+  name: 'AdGuard Home',
+  version: pinnedVersion('adguard/adguardhome'),
+  sentence: 'DNS for your network, without ads and trackers',
+  category: 'Network',
+  memory: '128 MiB',
+  storage: '1 GiB',
+  site: { service: 'adguard', port: 3000, published: 3004 },
+  asks: [
+    {
+      name: 'DNS_PORT',
+      label: 'Port for DNS',
+      description:
+        'Devices use port 53. It must be free on the chosen node, where systemd-resolved often holds it.',
+      of: 'port',
+      value: '53',
+    },
+  ],
+  checkedAgainst: [{ repository: 'AdguardTeam/AdGuardHome', version: 'v0.107.79' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and finish the setup wizard, keeping ports 3000 and 53. DNS runs on the chosen node and answers anyone: do not expose that port to the internet.',
+  },
+  compose: `services:
+  adguard:
+    image: ${pinnedImage('adguard/adguardhome')}
+    environment:
+      # The setup wizard would otherwise move the page to port 80.
+      ADGUARD_HOME_DEFAULT_WEB_PORT: '3000'
+    ports:
+      # Host mode: through the routing mesh, all devices would share one address and one rate limit.
+      - { target: 53, published: $DNS_PORT, protocol: tcp, mode: host }
+      - { target: 53, published: $DNS_PORT, protocol: udp, mode: host }
+    volumes:
+      - work:/opt/adguardhome/work
+      - conf:/opt/adguardhome/conf
+
+volumes:
+  work: {}
+  conf: {}
+`,
+})

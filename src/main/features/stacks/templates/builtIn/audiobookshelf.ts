@@ -1,0 +1,39 @@
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { defineTemplate } from '../defineTemplate.ts'
+
+export const audiobookshelf = defineTemplate({
+  id: 'audiobookshelf',
+  name: 'Audiobookshelf',
+  version: pinnedVersion('ghcr.io/advplyr/audiobookshelf'),
+  sentence: 'Audiobooks and podcasts',
+  category: 'Media',
+  memory: '512 MiB',
+  storage: 'your audiobooks',
+  site: { service: 'audiobookshelf', port: 80, published: 13378 },
+  checkedAgainst: [{ repository: 'advplyr/audiobookshelf', version: 'v2.36.0' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and create the root user. Then add /audiobooks and /podcasts as libraries.',
+  },
+  compose: `services:
+  audiobookshelf:
+    image: ${pinnedImage('ghcr.io/advplyr/audiobookshelf')}
+    volumes:
+      - audiobooks:/audiobooks
+      - podcasts:/podcasts
+      - metadata:/metadata
+      - config:/config
+    healthcheck:
+      test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:80/healthcheck']
+      interval: 30s
+      timeout: 5s
+      retries: 5
+      start_period: 30s
+
+volumes:
+  audiobooks: {}
+  podcasts: {}
+  metadata: {}
+  config: {}
+`,
+})

@@ -1,0 +1,70 @@
+// Gitea with PostgreSQL. Serves Git over HTTPS, and over SSH on a separate port.
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { defineTemplate } from '../defineTemplate.ts'
+
+export const gitea = defineTemplate({
+  id: 'gitea',
+  name: 'Gitea',
+  version: pinnedVersion('gitea/gitea'),
+  sentence: 'Git repositories with issues and pull requests',
+  category: 'Development',
+  memory: '256 MiB',
+  storage: '5 GiB',
+  site: { service: 'gitea', port: 3000 },
+  asks: [{ name: 'SSH_PORT', label: 'Port for git over SSH', of: 'port', value: '2222' }],
+  checkedAgainst: [{ repository: 'go-gitea/gitea', version: 'v1.25.4' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy, and create the administrator account in the installer. Anyone can register later unless you turn off self-registration there.',
+  },
+  compose: `services:
+  gitea:
+    image: ${pinnedImage('gitea/gitea')}
+    environment:
+      GITEA__database__DB_TYPE: postgres
+      GITEA__database__HOST: db:5432
+      GITEA__database__NAME: gitea
+      GITEA__database__USER: gitea
+      GITEA__database__PASSWD__FILE: /run/secrets/db_password
+      GITEA__server__ROOT_URL: $SITE_URL/
+      GITEA__server__DOMAIN: $SITE_HOST
+      GITEA__server__SSH_DOMAIN: $SITE_HOST
+      GITEA__server__SSH_PORT: $SSH_PORT
+    secrets: [db_password]
+    ports:
+      - $SSH_PORT:22
+    volumes:
+      - gitea:/data
+    healthcheck:
+      test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:3000/api/healthz']
+      interval: 30s
+      timeout: 5s
+      retries: 5
+      start_period: 30s
+
+  db:
+    image: ${pinnedImage('postgres')}
+    environment:
+      POSTGRES_DB: gitea
+      POSTGRES_USER: gitea
+      POSTGRES_PASSWORD_FILE: /run/secrets/db_password
+    secrets: [db_password]
+    volumes:
+      - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
+    healthcheck:
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'gitea']
+      interval: 10s
+      timeout: 5s
+      retries: 5
+      start_period: 5m
+
+volumes:
+  gitea: {}
+  database: {}
+
+secrets:
+  db_password:
+    file: ./db_password.txt
+`,
+})

@@ -1,0 +1,34 @@
+// Users add media to the `media` volume, or replace it with a network share.
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { defineTemplate } from '../defineTemplate.ts'
+
+export const jellyfin = defineTemplate({
+  id: 'jellyfin',
+  name: 'Jellyfin',
+  version: pinnedVersion('jellyfin/jellyfin'),
+  sentence: 'Films and music on every screen',
+  category: 'Media',
+  memory: '1 GiB',
+  storage: 'your films',
+  site: { service: 'jellyfin', port: 8096 },
+  checkedAgainst: [{ repository: 'jellyfin/jellyfin-packaging', version: 'v10.11.11-202606061137' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and finish the setup wizard. Then add /media as a library.',
+  },
+  compose: `services:
+  jellyfin:
+    image: ${pinnedImage('jellyfin/jellyfin')}
+    environment:
+      JELLYFIN_PublishedServerUrl: $SITE_URL
+    volumes:
+      - config:/config
+      - cache:/cache
+      - media:/media
+
+volumes:
+  config: {}
+  cache: {}
+  media: {}
+`,
+})

@@ -1,0 +1,27 @@
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { defineTemplate } from '../defineTemplate.ts'
+
+export const uptimeKuma = defineTemplate({
+  id: 'uptime-kuma',
+  name: 'Uptime Kuma',
+  version: pinnedVersion('louislam/uptime-kuma'),
+  sentence: 'Watches websites and tells you when one is down',
+  category: 'Monitoring',
+  memory: '128 MiB',
+  storage: '1 GiB',
+  site: { service: 'uptime-kuma', port: 3001 },
+  checkedAgainst: [{ repository: 'louislam/uptime-kuma', version: '2.5.3' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy, choose a database (SQLite needs no setup) and create the admin account.',
+  },
+  compose: `services:
+  uptime-kuma:
+    image: ${pinnedImage('louislam/uptime-kuma')}
+    volumes:
+      - data:/app/data
+
+volumes:
+  data: {}
+`,
+})

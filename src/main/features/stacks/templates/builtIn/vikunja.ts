@@ -1,0 +1,70 @@
+// Vikunja, with PostgreSQL.
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { defineTemplate } from '../defineTemplate.ts'
+
+export const vikunja = defineTemplate({
+  id: 'vikunja',
+  name: 'Vikunja',
+  version: pinnedVersion('vikunja/vikunja'),
+  sentence: 'Tasks and projects for a team',
+  category: 'Office',
+  memory: '256 MiB',
+  storage: '1 GiB',
+  site: { service: 'vikunja', port: 3456 },
+  checkedAgainst: [{ repository: 'go-vikunja/vikunja', version: 'v2.5.0' }],
+  // The compose file leaves registration unset, so that an update never overwrites a stack's own setting.
+  firstVisit: {
+    access: 'open',
+    note: 'Anyone can register. Create your accounts, then add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the environment of the vikunja service in the stack file and deploy again.',
+  },
+  compose: `services:
+  vikunja:
+    image: ${pinnedImage('vikunja/vikunja')}
+    # The image's user 1000 cannot write to a new volume, which belongs to root.
+    user: '0'
+    environment:
+      VIKUNJA_SERVICE_PUBLICURL: $SITE_URL
+      VIKUNJA_SERVICE_SECRET_FILE: /run/secrets/service_secret
+      VIKUNJA_DATABASE_TYPE: postgres
+      VIKUNJA_DATABASE_HOST: db
+      VIKUNJA_DATABASE_DATABASE: vikunja
+      VIKUNJA_DATABASE_USER: vikunja
+      VIKUNJA_DATABASE_PASSWORD_FILE: /run/secrets/db_password
+    secrets: [service_secret, db_password]
+    volumes:
+      - files:/app/vikunja/files
+    healthcheck:
+      test: ['CMD', '/app/vikunja/vikunja', 'healthcheck']
+      interval: 30s
+      timeout: 5s
+      retries: 5
+      start_period: 30s
+
+  db:
+    image: ${pinnedImage('postgres')}
+    environment:
+      POSTGRES_DB: vikunja
+      POSTGRES_USER: vikunja
+      POSTGRES_PASSWORD_FILE: /run/secrets/db_password
+    secrets: [db_password]
+    volumes:
+      - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
+    healthcheck:
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'vikunja']
+      interval: 10s
+      timeout: 5s
+      retries: 5
+      start_period: 5m
+
+volumes:
+  files: {}
+  database: {}
+
+secrets:
+  service_secret:
+    file: ./service_secret.txt
+  db_password:
+    file: ./db_password.txt
+`,
+})

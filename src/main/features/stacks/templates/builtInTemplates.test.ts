@@ -1,0 +1,225 @@
+// Fills in each built-in template with its default values, and plans it against the demo swarm.
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { parse } from 'yaml'
+import { pinnedImages } from '../../../../shared/imageTags.ts'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import { firstVisit, type TemplateAnswers } from '../../../../shared/model/template.ts'
+import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import * as earlierVariables from '../inheritedVariables.ts'
+import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { findDeployedOrigin } from './firstVisit.ts'
+import { builtInTemplates } from './builtIn/index.ts'
+
+let app: TestApp
+let connectionId = ''
+let node = ''
+
+beforeAll(async () => {
+  app = await testApp()
+  ;({ id: connectionId } = await app.handlers.connections.openDemo(undefined, app.context))
+  const nodes = await app.handlers.nodes.list({ connectionId }, app.context)
+  node = nodes.find(({ role }) => role === 'manager')?.hostname ?? ''
+})
+afterAll(() => app.close())
+
+const fill = (id: string, answers: Partial<TemplateAnswers> = {}): Promise<StackSource> => {
+  const entry = builtInTemplates.find(({ entry: each }) => each.id === id)?.entry
+  const values = (entry?.fields ?? []).map(({ name, of, value }) => [
+    name,
+    of === 'port' ? '20022' : value || 'me@example.com',
+  ])
+  return app.handlers.templates.files(
+    {
+      connectionId,
+      catalogue: '',
+      id,
+      stack: 'new',
+      answers: { node, domain: '', port: 20_080, values: Object.fromEntries(values), ...answers },
+    },
+    app.context,
+  )
+}
+const composeOf = ({ files }: StackSource): unknown => parse(files[0]?.text ?? '')
+const servicesOf = (source: StackSource) => Object.values(loadStack(source).file?.services ?? {})
+
+it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
+  '%s plans without errors and uses only pinned images',
+  async (_, { id }) => {
+    const source = await fill(id)
+    const plan = await app.handlers.stacks.plan(
+      { connectionId, stack: 'new', source, prune: false, resolveImage: 'never' },
+      app.context,
+    )
+    expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+    for (const { image = '', volumes } of servicesOf(source)) {
+      expect(pinnedImages).toContain(image)
+      if (/postgres:/.test(image))
+        expect(volumes).toContainEqual(expect.objectContaining({ target: '/dev/shm' }))
+    }
+  },
+)
+
+it('pins data to the chosen node, and puts passwords in secrets instead of variables', async () => {
+  const source = await fill('nextcloud', { values: { ADMIN_USER: 'boss', admin_password: 'typed' } })
+  const placed = { deploy: { placement: { constraints: [`node.hostname == ${node}`] } } }
+  expect(composeOf(source)).toMatchObject({ services: { nextcloud: placed, db: placed } })
+  expect(source.env).toEqual({
+    ADMIN_USER: 'boss',
+    SITE_HOST: expect.any(String),
+    SITE_PROTOCOL: 'http',
+    SITE_URL: expect.stringMatching(/^http:\/\/.+:20080$/),
+  })
+  expect(source.files.slice(1)).toMatchObject([
+    { path: 'db_password.txt', text: expect.stringMatching(/^[a-z0-9]{32}$/) },
+    { path: 'admin_password.txt', text: 'typed' },
+  ])
+  expect(JSON.stringify(source.template)).not.toContain('typed')
+})
+
+it('routes a domain through the existing Traefik without publishing a port', async () => {
+  const source = await fill('ghost', { domain: 'blog.example.com', port: null })
+  expect(composeOf(source)).toMatchObject({
+    services: {
+      ghost: {
+        networks: ['default', 'edge_public'],
+        deploy: { labels: { 'traefik.http.routers.new-ghost.rule': 'Host(`blog.example.com`)' } },
+      },
+    },
+    networks: { edge_public: { external: true } },
+  })
+  expect(source.files[0]?.text).not.toContain('ports:')
+  expect(source.env).toMatchObject({ SITE_URL: 'https://blog.example.com' })
+})
+
+it.each([
+  ['node', { node: 'nowhere' }],
+  ['port', { port: null }],
+])('reports an invalid value on its field: %s', async (field, answers) => {
+  await expect(fill('ghost', answers)).rejects.toMatchObject({ code: 'input.invalid', field })
+})
+
+it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
+  '%s says who can get in, and claims a login only if it asks for a password',
+  async (_, { id, fields, firstVisit: declared }) => {
+    const { access } = firstVisit.parse(declared)
+    expect(access).not.toBe('unknown')
+    expect(access === 'login').toBe(fields.some(({ of }) => of === 'password'))
+    const isPublished = servicesOf(await fill(id)).some(({ ports = [] }) => ports.length > 0)
+    expect(access === 'none').toBe(!isPublished)
+  },
+)
+
+const readTimeouts = ['web', 'websecure'].map((name): unknown =>
+  expect.stringContaining(`.${name}.transport.respondingTimeouts.readTimeout=`),
+)
+const slowStart = { healthcheck: { start_period: expect.stringMatching(/^\d+m$/) } }
+
+it.each([
+  ['immich', 'database', { environment: { POSTGRES_USER: 'postgres' } }],
+  ['immich', 'immich-server', slowStart],
+  ['paperless', 'paperless', slowStart],
+  ['matomo', 'matomo', { healthcheck: { test: expect.arrayContaining(['http://127.0.0.1:80/matomo.js']) } }],
+  ['vikunja', 'vikunja', { user: '0' }],
+  ['traefik', 'traefik', { command: expect.arrayContaining(readTimeouts) }],
+  [
+    'adguard-home',
+    'adguard',
+    {
+      environment: { ADGUARD_HOME_DEFAULT_WEB_PORT: '3000' },
+      ports: [{ mode: 'host' }, { mode: 'host' }, '20080:3000'],
+    },
+  ],
+  ['ghost', 'ghost', { environment: { security__staffDeviceVerification: 'false' } }],
+  ['ntfy', 'ntfy', { environment: { NTFY_AUTH_DEFAULT_ACCESS: 'deny-all' }, secrets: ['admin_password'] }],
+  ['syncthing', 'syncthing', { entrypoint: ['sh', '/start.sh'], secrets: ['admin_password'] }],
+  ['registry', 'registry', { configs: [{ target: '/etc/distribution/config.yml' }] }],
+])('%s gives its service %s the settings that the image needs', async (id, service, settings) => {
+  expect(composeOf(await fill(id))).toMatchObject({ services: { [service]: settings } })
+})
+
+it('passes on dollar signs and quotes as they were typed', async () => {
+  const typed = `pa$word1 "\${x:-y}" it's`
+  const source = await fill('miniflux', { values: { ADMIN_USER: typed, admin_password: typed } })
+  expect(servicesOf(source)).toContainEqual(
+    expect.objectContaining({ environment: expect.objectContaining({ ADMIN_USERNAME: typed }) }),
+  )
+  expect(source.files.find(({ path }) => path === 'admin_password.txt')?.text).toBe(typed)
+})
+
+it('shows the addresses of a deployed stack’s page, and no other port', async () => {
+  const { handlers, context } = app
+  const target = { connectionId, stack: 'new' }
+  expect(await handlers.templates.firstVisit(target, context)).toBeNull()
+  const source = await fill('syncthing', { domain: 'sync.example.com', port: 20_081 })
+  const plan = await handlers.stacks.plan({ ...target, source, prune: false, resolveImage: 'never' }, context)
+  await handlers.actions.run(
+    { connectionId, action: { kind: 'stack.deploy', stack: 'new', plan: plan.id } },
+    context,
+  )
+  await expect
+    .poll(() => handlers.templates.firstVisit(target, context), { timeout: 50_000 })
+    .toMatchObject({
+      access: 'login',
+      urls: ['https://sync.example.com', expect.stringMatching(/^http:\/\/[\d.]+:20081$/)],
+    })
+})
+
+it.each([
+  ['syncthing', {}],
+  ['ntfy', {}],
+  ['vaultwarden', { SIGNUPS: 'true' }],
+])('reports an open stack from an older %s template as open', async (id, values) => {
+  const { template: origin } = await fill(id, { values })
+  const template = builtInTemplates.find(({ entry }) => entry.id === id)
+  expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
+})
+
+it('describes the revision that runs, not an update that was rolled back', async () => {
+  const source = await fill('ntfy')
+  const older = { ...source, template: source.template && { ...source.template, files: {} } }
+  const first = revisionFixture(1, { source: older })
+  expect(findDeployedOrigin([revisionFixture(2, { source }, 'rolledBack'), first])).toBe(older.template)
+  expect(findDeployedOrigin([revisionFixture(2, { source }), first])).toBe(source.template)
+})
+
+it('does not list a hidden template, but still fills it in for deployed stacks', async () => {
+  const { templates } = await app.handlers.templates.list(undefined, app.context)
+  const unlisted = builtInTemplates.filter(({ entry }) => templates.every(({ id }) => id !== entry.id))
+  expect(unlisted.map(({ entry }) => entry.id)).toEqual(['mealie'])
+  expect((await fill('mealie')).template).toMatchObject({ id: 'mealie' })
+})
+
+it('keeps a generated password in an update, and refuses the update if the password is lost', async () => {
+  const { handlers, context } = app
+  const target = { connectionId, stack: 'blog' }
+  const source = await fill('ghost', { port: 20_082 })
+  const plan = await handlers.stacks.plan({ ...target, source, prune: false, resolveImage: 'never' }, context)
+  await handlers.actions.run(
+    { connectionId, action: { kind: 'stack.deploy', stack: 'blog', plan: plan.id } },
+    context,
+  )
+  await expect
+    .poll(async () => (await handlers.stacks.newestFiles(target, context)).source.env, { timeout: 50_000 })
+    .toEqual({})
+
+  // Without a keychain, a restart loses the variables.
+  const { withEarlierVariables } = earlierVariables
+  const spy = vi
+    .spyOn(earlierVariables, 'withEarlierVariables')
+    .mockImplementation((files, { revisions }) =>
+      withEarlierVariables(files, { revisions, variables: { get: () => null } }),
+    )
+  onTestFinished(() => spy.mockRestore())
+  await expect(handlers.stacks.newestFiles(target, context)).rejects.toMatchObject({
+    code: 'compose.invalid',
+    message: expect.stringContaining('DB_PASSWORD'),
+  })
+})
+
+it('warns about Umami’s default login', () => {
+  expect(builtInTemplates.find(({ entry }) => entry.id === 'umami')?.entry.firstVisit).toMatchObject({
+    access: 'defaultLogin',
+    note: expect.stringMatching(/admin.*umami.*change the password/),
+  })
+})

@@ -1,0 +1,126 @@
+// The format of built-in templates: a single-host Compose file, its requirements and its form fields.
+// Placement and routing are added by `fillTemplate`.
+import type { z } from 'zod'
+import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
+import { generateValue } from './generateValue.ts'
+import { digestOf, summarizeCompose, type RenderedTemplate, type Origin, type Template, type RenderOptions } from './template.ts'
+
+export interface TemplateDefinition {
+  readonly id: string
+  readonly name: string
+  /** The version of the app. */
+  readonly version: string
+  /** A short description. Like `asks`, it is hashed, so rewording it offers deployed stacks an update. */
+  readonly sentence: string
+  readonly category:
+    'Files' | 'Websites' | 'Media' | 'Passwords' | 'Office' | 'Development' | 'Monitoring' | 'Network'
+  readonly memory: string
+  readonly storage?: string
+  /** The web service and its container port. `published` is the port to suggest without a domain, if different. */
+  readonly site?: {
+    readonly service: string
+    readonly port: number
+    readonly published?: number
+    readonly domain?: 'needed'
+  }
+  /** The upstream sources that the compose file was last compared with: GitHub repository, and tag, commit or package. */
+  readonly checkedAgainst: ReadonlyArray<{ readonly repository: string; readonly version: string }>
+  /** Not listed, because its pinned release could not be checked. Deployed stacks and `test:templates` still use it. */
+  readonly isHidden?: boolean
+  readonly firstVisit: FirstVisit
+  /** Stacks that are open despite `firstVisit`, because of an answer or an older version of the template. */
+  readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
+  readonly asks?: ReadonlyArray<z.input<typeof templateField>>
+  /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */
+  readonly generated?: Readonly<Record<string, string>>
+  /**
+   * Refers to form fields and generated values as `$NAME`, and to the site's address as `$SITE_URL`, `$SITE_HOST`
+   * and `$SITE_PROTOCOL`. A secret whose file is not in `files` gets the form value of the same name, or else a
+   * generated password.
+   */
+  readonly compose: string
+  readonly files?: Readonly<Record<string, string>>
+}
+
+const path = 'docker-compose.yml'
+
+export function defineTemplate(definition: TemplateDefinition): Template {
+  // Left out of the digest, so that a reworded note does not offer an update to deployed stacks.
+  const { checkedAgainst: _, isHidden = false, firstVisit, openIf, ...template } = definition
+  const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
+  const { place, creates, secretFiles } = summarizeCompose(compose)
+  const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
+  return {
+    entry: {
+      catalogue: '',
+      id,
+      name,
+      sentence,
+      category,
+      version,
+      memory,
+      storage,
+      site:
+        site === undefined ? null : { port: site.published ?? site.port, domain: site.domain ?? 'optional' },
+      place,
+      fields,
+      firstVisit,
+      creates,
+    },
+    digest: digestOf(template),
+    isHidden,
+    site,
+    firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),
+    render: ({ answers, previousValues, address, freePort }: RenderOptions): RenderedTemplate => {
+      const { domain, port } = answers
+      const host = domain || address
+      const context = { domain, freePort, values: { get: (each: string): string => valueOf(each) } }
+      const valueOf = (variable: string): string => {
+        const formField = fields.find((each) => each.name === variable)
+        const provided = previousValues[variable] ?? (answers.values[variable] || undefined)
+        return (
+          provided ??
+          (formField !== undefined && formField.of !== 'password'
+            ? formField.value
+            : (generateValue(template.generated?.[variable] ?? 'password:32', context) ?? ''))
+        )
+      }
+      const siteVariables: Readonly<Record<string, string>> = {
+        SITE_HOST: host,
+        SITE_PROTOCOL: domain === '' ? 'http' : 'https',
+        SITE_URL: domain === '' ? `http://${host}:${port ?? ''}` : `https://${domain}`,
+      }
+      const used = [
+        ...new Set([...compose.matchAll(/(?<!\$)\$([A-Z][A-Z0-9_]*)/g)].map(([, each = '']) => each)),
+      ]
+      return {
+        source: {
+          files: [
+            { path, text: compose, encoding: 'utf8' },
+            ...Object.entries(files).map(([each, text]) => ({ path: each, text, encoding: 'utf8' as const })),
+            ...[...secretFiles]
+              .filter(([, file]) => !Object.hasOwn(files, file))
+              .map(([secret, file]) => ({ path: file, text: valueOf(secret), encoding: 'utf8' as const })),
+          ],
+          compose: [path],
+          env: Object.fromEntries(
+            used.map((each) => [each, previousValues[each] ?? siteVariables[each] ?? valueOf(each)]),
+          ),
+          profiles: [],
+        },
+        sites:
+          template.site === undefined
+            ? []
+            : [
+                {
+                  service: template.site.service,
+                  port: template.site.port,
+                  path: '',
+                  domain,
+                  published: port,
+                },
+              ],
+      }
+    },
+  }
+}

@@ -1,0 +1,76 @@
+// Looks up built-in and catalog templates, and the cluster details needed to fill them in.
+import { findProxy } from '../../../core/proxy/findProxy.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackFirstVisit } from '../../../../shared/model/template.ts'
+import type { Clusters } from '../../../core/state/clusters.ts'
+import type { AllNodeLinks } from '../../../core/nodeLinks/allNodeLinks.ts'
+import type { RevisionTable } from '../revisionTable.ts'
+import type { Catalogs } from './catalogs.ts'
+import type { TemplateTarget } from './fillTemplate.ts'
+import { describeFirstVisit, findDeployedOrigin } from './firstVisit.ts'
+import type { Template } from './template.ts'
+
+interface TemplateLibraryDeps {
+  readonly clusters: Clusters
+  readonly nodeLinks: Pick<AllNodeLinks, 'hostUnlessRefused'>
+  readonly catalogs: Catalogs
+  readonly revisions: Pick<RevisionTable, 'list'>
+}
+
+export interface TemplateLibrary {
+  /** Errors: `engine.notFound`. */
+  readonly find: (reference: { readonly catalogue: string; readonly id: string }) => Promise<Template>
+  /** @param domain if empty, skips the search for Traefik */
+  readonly readTarget: (
+    connectionId: string,
+    stack: string,
+    domain: string,
+    signal: AbortSignal,
+  ) => Promise<TemplateTarget>
+  /** Null if the stack was not created from a template. */
+  readonly firstVisit: (
+    connectionId: string,
+    stack: string,
+    signal: AbortSignal,
+  ) => Promise<StackFirstVisit | null>
+}
+
+/** Imported on first use, because each template parses its compose file when it loads. */
+export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
+  (await import('./builtIn/index.ts')).builtInTemplates
+
+export const createTemplateLibrary = ({ clusters, nodeLinks, catalogs, revisions }: TemplateLibraryDeps): TemplateLibrary => ({
+  find: async ({ catalogue, id }) => {
+    const all =
+      catalogue === ''
+        ? await loadBuiltInTemplates()
+        : (await catalogs.all()).flatMap((each) => each.templates)
+    const found = all.find(({ entry }) => entry.id === id && entry.catalogue === catalogue)
+    if (found === undefined)
+      throw new AppError('engine.notFound', `There is no template ${id}.`, {
+        hint: catalogue === '' ? '' : 'Add its catalog again.',
+      })
+    return found
+  },
+  firstVisit: async (connectionId, stack, signal) => {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const origin = findDeployedOrigin(revisions.list(state.info?.swarmId ?? '', stack))
+    if (origin === undefined) return null
+    const builtIn = origin.catalogue === '' ? await loadBuiltInTemplates() : []
+    const template = builtIn.find(({ entry }) => entry.id === origin.id)
+    return describeFirstVisit(stack, origin, template, state)
+  },
+  readTarget: async (connectionId, stack, domain, signal) => {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const nodeHost = (nodeId: string, each: AbortSignal) =>
+      nodeLinks.hostUnlessRefused(connectionId, nodeId, each)
+    return {
+      nodes: [...state.nodes.values()],
+      services: [...state.services.values()].filter((service) => service.stack !== stack),
+      proxy:
+        domain === ''
+          ? null
+          : await findProxy(await clusters.engine(connectionId, signal), state, { nodeHost }, signal),
+    }
+  },
+})

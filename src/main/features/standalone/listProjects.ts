@@ -1,0 +1,101 @@
+// Lists Compose projects from container labels, as `docker compose ls` and `ps` do.
+import { z } from 'zod'
+import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+
+const containerRecord = z.looseObject({
+  Id: z.string(),
+  Names: z.array(z.string()).nullish(),
+  Image: z.string().nullish(),
+  State: z.string().nullish(),
+  Status: z.string().nullish(),
+  Created: z.number().nullish(),
+  Labels: z.record(z.string(), z.string()).nullish(),
+  Ports: z
+    .array(
+      z.looseObject({
+        IP: z.string().nullish(),
+        PrivatePort: z.number(),
+        PublicPort: z.number().nullish(),
+        Type: z.string().nullish(),
+      }),
+    )
+    .nullish(),
+})
+type ContainerRecord = z.infer<typeof containerRecord>
+
+const label = (name: string): string => `com.docker.compose.${name}`
+
+/**
+ * Sorted by name. Includes stopped containers, but not one-off containers from `compose run`.
+ */
+export async function listProjects(
+  engine: Engine,
+  signal: AbortSignal,
+  projectName?: string,
+): Promise<ComposeProject[]> {
+  const labelFilter = projectName === undefined ? label('project') : `${label('project')}=${projectName}`
+  const query = { all: true, filters: { label: [labelFilter] } }
+  const response = await requestJson(engine, { path: '/containers/json', query, about: 'the projects' }, signal)
+  const byProject = new Map<string, ContainerRecord[]>()
+  for (const each of z.array(containerRecord).parse(response)) {
+    const project = each.Labels?.[label('project')]
+    if (project === undefined || each.Labels?.[label('oneoff')]?.toLowerCase() === 'true') continue
+    byProject.set(project, [...(byProject.get(project) ?? []), each])
+  }
+  return [...byProject]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, records]) => {
+      const containers = records.map(normalizeContainer).sort(byName)
+      const labels = records[0]?.Labels ?? {}
+      const files = labels[label('project.config_files')] ?? ''
+      return {
+        name,
+        folder: labels[label('project.working_dir')] ?? '',
+        files: files === '' ? [] : files.split(','),
+        running: containers.filter(({ state }) => state === 'running').length,
+        containers,
+      }
+    })
+}
+
+const byName = (a: ProjectContainer, b: ProjectContainer): number =>
+  a.service === b.service ? (a.name < b.name ? -1 : 1) : a.service < b.service ? -1 : 1
+
+function normalizeContainer(record: ContainerRecord): ProjectContainer {
+  const status = record.Status ?? ''
+  const exit = /^Exited \((\d+)\)/.exec(status)?.[1]
+  return {
+    id: record.Id,
+    name: (record.Names?.[0] ?? record.Id.slice(0, 12)).replace(/^\//, ''),
+    service: record.Labels?.[label('service')] ?? '',
+    image: record.Image ?? '',
+    state: stateOf(record.State ?? ''),
+    status,
+    health: healthOf(status),
+    exitCode: exit === undefined ? null : Number(exit),
+    ports: [...new Set((record.Ports ?? []).map(formatPort))].sort(),
+    createdAt: new Date((record.Created ?? 0) * 1000).toISOString(),
+  }
+}
+
+const stateOf = (state: string): ProjectContainer['state'] => {
+  const known = ['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead'] as const
+  return known.find((each) => each === state.toLowerCase()) ?? 'created'
+}
+
+/** GET /containers/json reports health only as part of the status text. */
+const healthOf = (status: string): ProjectContainer['health'] => {
+  if (status.includes('(healthy)')) return 'healthy'
+  if (status.includes('(unhealthy)')) return 'unhealthy'
+  return status.includes('(health: starting)') ? 'starting' : null
+}
+
+type Port = NonNullable<ContainerRecord['Ports']>[number]
+const formatPort = ({ IP, PrivatePort, PublicPort, Type }: Port): string => {
+  const containerPort = `${PrivatePort}/${Type ?? 'tcp'}`
+  if (PublicPort === undefined || PublicPort === null) return containerPort
+  const address = IP === undefined || IP === null || IP === '' ? '' : IP.includes(':') ? `[${IP}]:` : `${IP}:`
+  return `${address}${PublicPort}->${containerPort}`
+}

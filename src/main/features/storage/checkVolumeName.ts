@@ -1,0 +1,68 @@
+// Checks that the name of a migration's new volume is free. If a node already has a volume with that name, Docker
+// mounts it and ignores the requested options.
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { isSameVolume, inspectVolume, type VolumeSpec } from './volumeApi.ts'
+
+export interface NodeRef {
+  readonly id: string
+  readonly hostname: string
+}
+
+const TIMEOUT_MS = 12_000
+
+/**
+ * Returns the volume to use. With no copy and no options, an existing volume is reused, which is how a migration
+ * is undone. Errors: `input.invalid` for `name` if a node has the volume with other options, or if a node in
+ * `copiedOn` has it at all. Connection errors are thrown only for nodes in `copiedOn`.
+ */
+export async function checkVolumeName(
+  requested: VolumeSpec,
+  { nodes, copiedOn }: { readonly nodes: readonly NodeRef[]; readonly copiedOn: readonly NodeRef[] },
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<VolumeSpec> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+  const found = await Promise.all(
+    nodes.map(async ({ id, hostname }) => {
+      const isCopied = copiedOn.some((each) => each.id === id)
+      try {
+        const existing = await inspectVolume(await (await tools.nodeHost(id, deadline)).engine(deadline), requested.name, deadline)
+        return existing === null ? [] : [{ hostname, isCopied, there: existing }]
+      } catch (error) {
+        signal.throwIfAborted()
+        // Treat a node that has just dropped out like one that was unreachable from the start.
+        if (isCopied || !(error instanceof AppError || deadline.aborted)) throw error
+        return []
+      }
+    }),
+  )
+  const taken = found.flat()
+  const [first] = taken
+  const canReuse = copiedOn.length === 0 && Object.keys(requested.options).length === 0
+  const effective =
+    first === undefined || !canReuse ? requested : { ...requested, driver: first.there.Driver, options: first.there.Options }
+  const others = taken.filter(({ there: existing }) => !isSameVolume(existing, effective)).map(({ hostname }) => hostname)
+  if (others.length > 0) throw optionsConflictError(requested.name, others)
+  const mixed = taken.filter(({ isCopied }) => isCopied).map(({ hostname }) => hostname)
+  if (mixed.length > 0) throw volumeExistsError(requested.name, mixed)
+  return effective
+}
+
+const formatSubject = (hostnames: readonly string[]): string =>
+  `${formatList(hostnames)} already ${hostnames.length === 1 ? 'has' : 'have'}`
+
+const optionsConflictError = (name: string, hostnames: readonly string[]): AppError =>
+  new AppError(
+    'input.invalid',
+    `${formatSubject(hostnames)} a volume named ${name} with different options, which tasks there would use.`,
+    { field: 'name', hint: `Choose another name, or remove ${name} there first.` },
+  )
+
+export const volumeExistsError = (name: string, hostnames: readonly string[]): AppError =>
+  new AppError(
+    'input.invalid',
+    `${formatSubject(hostnames)} a volume named ${name}, and the copy would mix with its data.`,
+    { field: 'name', hint: 'Choose another name, or remove that volume first.' },
+  )

@@ -1,0 +1,210 @@
+// Engine API calls that inspect, create and remove a volume on one node.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { copyLabel } from './copyData.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+export interface VolumeSpec {
+  readonly name: string
+  readonly driver: string
+  /** Contains the unmasked password, if any. */
+  readonly options: Readonly<Record<string, string>>
+  readonly labels: Readonly<Record<string, string>>
+}
+
+const volumeRecord = z.object({
+  Name: z.string(),
+  Driver: text,
+  Options: z
+    .record(z.string(), z.string())
+    .nullish()
+    .transform((value) => value ?? {}),
+})
+
+const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`
+
+/** Returns null if the volume does not exist. */
+export async function inspectVolume(
+  engine: Engine,
+  name: string,
+  signal: AbortSignal,
+): Promise<z.infer<typeof volumeRecord> | null> {
+  const about = `volume ${name}`
+  try {
+    return parseRecord(
+      volumeRecord,
+      await engineRequest(engine, { method: 'GET', path: pathOf(name), about }, signal),
+      about,
+    )
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return null
+    throw error
+  }
+}
+
+export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: VolumeSpec): boolean =>
+  existing.Driver === spec.driver &&
+  Object.keys({ ...existing.Options, ...spec.options }).every((key) => existing.Options[key] === spec.options[key])
+
+/**
+ * Returns false if an identical volume already exists. Checks first, because Docker reports success for a taken
+ * name even if the options differ. Errors: `object.name` if they do.
+ */
+export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
+  const existing = await inspectVolume(engine, spec.name, signal)
+  if (existing !== null) {
+    if (isSameVolume(existing, spec)) return false
+    throw new AppError('object.name', `A volume named ${spec.name} already exists with different options.`, {
+      hint: 'Choose another name, or migrate that volume.',
+    })
+  }
+  await engineRequest(
+    engine,
+    {
+      method: 'POST',
+      path: '/volumes/create',
+      body: { Name: spec.name, Driver: spec.driver, DriverOpts: spec.options, Labels: spec.labels },
+      about: `volume ${spec.name}`,
+    },
+    signal,
+  )
+  return true
+}
+
+const container = z.object({
+  Id: z.string(),
+  Names: z
+    .array(z.string())
+    .nullish()
+    .transform((names) => names ?? []),
+  State: text,
+  Labels: z.record(z.string(), z.string()).nullish(),
+})
+export interface VolumeContainer {
+  readonly id: string
+  readonly name: string
+  /** Also true for a container that was just created and is about to start. */
+  readonly running: boolean
+  /** True for task and copy containers, which are never restarted after they exit. */
+  readonly task: boolean
+  /** True if Swarmdeck created the container to copy a volume. */
+  readonly copy: boolean
+}
+
+const containerState = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
+
+/** Swarmdeck starts a copy container right after creating it, unless it crashes in between. */
+const START_GRACE_MS = 3000
+
+/** For a container in the `created` state: true if it failed to start, or if its creator has crashed. */
+async function willNeverStart(engine: Engine, id: string, isCopy: boolean, signal: AbortSignal): Promise<boolean> {
+  const about = 'a created container'
+  const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
+  const readState = async (): Promise<z.infer<typeof containerState>['State']> =>
+    parseRecord(containerState, await engineRequest(engine, request, signal), about).State
+  try {
+    const { ExitCode, Error: startError } = await readState()
+    if ((ExitCode ?? 0) !== 0 || startError !== '') return true
+    if (!isCopy) return false
+    await pause(START_GRACE_MS, signal)
+    return (await readState()).Status === 'created'
+  } catch (error) {
+    // The container was removed after it was listed.
+    if (error instanceof AppError && error.code === 'engine.notFound') return true
+    throw error
+  }
+}
+
+export async function listVolumeContainers(engine: Engine, volume: string, signal: AbortSignal): Promise<VolumeContainer[]> {
+  const about = `the containers that use volume ${volume}`
+  const response = await engineRequest(
+    engine,
+    {
+      method: 'GET',
+      path: '/containers/json',
+      query: { all: 'true', filters: JSON.stringify({ volume: [volume] }) },
+      about,
+    },
+    signal,
+  )
+  return Promise.all(
+    parseList(response, about).map(async (raw) => {
+      const { Id, Names, State, Labels } = parseRecord(container, raw, about)
+      const copy = Labels?.[copyLabel] !== undefined
+      const ended =
+        State === 'created' ? await willNeverStart(engine, Id, copy, signal) : ['exited', 'dead'].includes(State)
+      return {
+        id: Id,
+        name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
+        running: !ended,
+        task: ['com.docker.swarm.task.id', copyLabel].some((label) => Labels?.[label] !== undefined),
+        copy,
+      }
+    }),
+  )
+}
+
+/**
+ * Returns false if the volume was already gone. Errors: `volume.inUse`, which names the containers.
+ * @param removeStopped first remove the stopped task containers that use it, which also deletes their logs
+ */
+export async function removeVolume(
+  engine: Engine,
+  name: string,
+  removeStopped: boolean,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const holders = await listVolumeContainers(engine, name, signal)
+  const removable = holders.filter(({ running, task }) => task && !running)
+  const others = removeStopped ? holders.filter((each) => !removable.includes(each)) : holders
+  if (others.length > 0) throw inUseError(name, others)
+  for (const { id } of removable) {
+    await ignoreNotFound(
+      engineRequest(
+        engine,
+        { method: 'DELETE', path: `/containers/${id}`, about: 'a stopped container' },
+        signal,
+      ),
+    )
+  }
+  return ignoreNotFound(
+    engineRequest(engine, { method: 'DELETE', path: pathOf(name), about: `volume ${name}` }, signal),
+  )
+}
+
+function inUseError(name: string, holders: readonly VolumeContainer[]): AppError {
+  const names = holders
+    .map((each) => each.name)
+    .slice(0, 3)
+    .join(', ')
+  const isEnded = holders.every(({ running, task }) => task && !running)
+  const isCopied = holders.every(({ running, copy }) => running && copy)
+  const reason = isCopied
+    ? 'it is being copied'
+    : isEnded
+      ? 'stopped task containers still use it'
+      : 'containers use it'
+  return new AppError(
+    'volume.inUse',
+    `${name} cannot be removed: ${reason} (${names}${holders.length > 3 ? ', …' : ''}).`,
+    {
+      // Even a copy left by an interrupted migration finishes on its own.
+      ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
+      ...(isEnded ? { hint: 'Force the removal to also delete the stopped containers and their logs.' } : {}),
+      details: { containers: holders.map((each) => each.name) },
+    },
+  )
+}
+
+async function ignoreNotFound(removal: Promise<unknown>): Promise<boolean> {
+  try {
+    await removal
+    return true
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return false
+    throw error
+  }
+}

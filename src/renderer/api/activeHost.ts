@@ -1,0 +1,76 @@
+// Selects the Swarmdeck instance that the window shows: the local one or the always-on host. The choice survives restarts.
+import { createContext, useContext } from 'react'
+import type { Client } from '../../shared/contract/index.ts'
+import type { AppErrorData } from '../../shared/errors.ts'
+import { connectApi, type ConnectedApi } from './client.ts'
+import type { Desktop } from './desktop.ts'
+import { liveValue, type LiveValue } from './liveValue.ts'
+import { createRelayedTransport } from './relayedTransport.ts'
+
+export interface ActiveHost {
+  readonly name: string
+  readonly localClient: Client
+  /** The error of the last connection attempt. */
+  readonly error: LiveValue<AppErrorData | null>
+}
+
+const STORAGE_KEY = 'swarmdeck.shownHost'
+const lastPageKey = (host: string | null): string => `swarmdeck.place.${host ?? ''}`
+
+export const ActiveHostContext = createContext<ActiveHost | null>(null)
+/** Null while the window shows the local instance. */
+export const useActiveHost = (): ActiveHost | null => useContext(ActiveHostContext)
+
+interface Connected {
+  readonly backend: ConnectedApi
+  readonly host: ActiveHost | null
+  readonly desktop: Desktop | null
+}
+
+/** Connects the page to the Swarmdeck that this window shows. */
+export function connectToActiveHost(): Connected {
+  const local = connectApi()
+  const desktop = window.swarmdeckWire === undefined ? null : { client: local.desktop, wire: local.wire }
+  const name = restoreChoice(window)
+  if (name === null) return { backend: local, host: null, desktop }
+  const error = liveValue<AppErrorData | null>(null)
+  return {
+    backend: connectApi(createRelayedTransport(local.client, name, error.set)),
+    host: { name, localClient: local.client, error },
+    desktop,
+  }
+}
+
+interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
+  readonly sessionStorage: Pick<Storage, 'getItem' | 'setItem'>
+}
+
+/**
+ * Each window keeps its own choice across reloads, in session storage. Local storage holds the choice of the window that was used
+ * last, which a new window and the next start inherit.
+ */
+export function restoreChoice(page: Page): string | null {
+  const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
+  page.sessionStorage.setItem(STORAGE_KEY, name ?? '')
+  // A Cmd-click on macOS reaches a window without focusing it.
+  for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => shareChoice(page))
+  return name
+}
+
+function shareChoice({ localStorage, sessionStorage }: Page): void {
+  const name = sessionStorage.getItem(STORAGE_KEY)
+  if (name) localStorage.setItem(STORAGE_KEY, name)
+  else localStorage.removeItem(STORAGE_KEY)
+}
+
+/** Saves the page to restore when switching back. @param host null for this computer */
+export const rememberPage = (host: string | null, path: string): void =>
+  sessionStorage.setItem(lastPageKey(host), path)
+
+/** Reloads the window so that no state leaks between instances. @param path defaults to the last page visited on that host */
+export function switchHost(host: string | null, path = sessionStorage.getItem(lastPageKey(host)) ?? '/'): void {
+  sessionStorage.setItem(STORAGE_KEY, host ?? '')
+  shareChoice(window)
+  history.replaceState(null, '', `#${path}`)
+  location.reload()
+}

@@ -1,0 +1,39 @@
+// The desktop app's RPC transport, built on the functions that the preload script exposes.
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
+
+/** Exposed on `window` by the preload script. Each transport has its own session, and a reload starts a new one. */
+export interface PreloadTransport {
+  send(session: string, frame: string): void
+  onFrame(listener: (session: string, frame: string) => void): () => void
+  onClosed(listener: (session: string, reason: string) => void): () => void
+}
+
+declare global {
+  interface Window {
+    readonly swarmdeckWire?: PreloadTransport
+  }
+}
+
+export function openIpcTransport(preload: PreloadTransport): RpcTransport {
+  const session = crypto.randomUUID()
+  const listeners = new TransportListeners()
+  const end = (reason: string): void => {
+    stopFrames()
+    stopClosed()
+    listeners.emitClose(reason)
+  }
+  const stopFrames = preload.onFrame((sessionId, frame) => {
+    if (sessionId === session) listeners.emitMessage(frame)
+  })
+  const stopClosed = preload.onClosed((sessionId, reason) => {
+    if (sessionId === session) end(reason)
+  })
+  return {
+    send: (frame) => {
+      if (!listeners.closed) preload.send(session, frame)
+    },
+    onMessage: (listener) => listeners.onMessage(listener),
+    onClose: (listener) => listeners.onClose(listener),
+    close: (reason = 'closed by the page') => end(reason),
+  }
+}

@@ -1,0 +1,152 @@
+// The metrics of one cluster. All subscribers share one stream, which is open only while needed.
+import type { AppErrorData } from '../../shared/errors.ts'
+import type { ClusterMetrics, NodeMetrics, ServiceMetrics, TaskMetrics } from '../../shared/model/metrics.ts'
+import { followStream } from './followStream.ts'
+import { liveValue, type LiveValue } from './liveValue.ts'
+import type { TransportStatus } from './transportStatus.ts'
+
+/** One sample for a node's sparkline. */
+export interface TrendPoint {
+  /** Epoch milliseconds. */
+  readonly at: number
+  /** 0 to 100. */
+  readonly cpu: number | null
+  readonly memory: number | null
+}
+
+export interface LiveMetrics {
+  readonly nodes: ReadonlyMap<string, NodeMetrics>
+  readonly services: ReadonlyMap<string, ServiceMetrics>
+  readonly tasks: ReadonlyMap<string, TaskMetrics>
+  /** The reason for each node that has no metrics. */
+  readonly missing: ReadonlyMap<string, AppErrorData>
+  /** Up to 15 minutes of samples per node, collected while the stream was open. */
+  readonly trends: ReadonlyMap<string, readonly TrendPoint[]>
+  /** The sample time on the backend's clock. Null before the first sample. */
+  readonly at: number | null
+  /** The interval between samples. */
+  readonly paceMs: number
+  /** When the sample arrived, on the renderer's clock. */
+  readonly receivedAt: number
+  readonly error: AppErrorData | null
+}
+
+export interface MetricsStore extends LiveValue<LiveMetrics> {
+  /** A copy that updates at most every 10 s, for sorting tables. */
+  readonly throttled: LiveValue<LiveMetrics>
+  close(): void
+}
+
+export interface MetricsStoreDeps {
+  /** Opens `metrics.watch` of this connection. */
+  readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterMetrics>
+  readonly wire: LiveValue<TransportStatus>
+  /** Called when the stream closes because it has no subscribers. */
+  readonly onIdle?: () => void
+}
+
+export const TREND_WINDOW_MS = 15 * 60_000
+const THROTTLE_MS = 10_000
+/** Keeps the stream open during navigation. */
+const LINGER_MS = 5_000
+
+export const noMetrics: LiveMetrics = {
+  nodes: new Map(),
+  services: new Map(),
+  tasks: new Map(),
+  missing: new Map(),
+  trends: new Map(),
+  at: null,
+  paceMs: 0,
+  receivedAt: 0,
+  error: null,
+}
+
+export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): MetricsStore {
+  const metrics = liveValue(noMetrics)
+  const throttled = liveValue(noMetrics)
+  let listeners = 0
+  let stopFollowing: (() => void) | null = null
+  let linger: ReturnType<typeof setTimeout> | undefined
+
+  function accept(reading: ClusterMetrics): void {
+    const next = withReading(metrics.get(), reading, Date.now())
+    metrics.set(next)
+    if (next.receivedAt - throttled.get().receivedAt >= THROTTLE_MS) throttled.set(next)
+  }
+
+  function unfollow(): void {
+    stopFollowing?.()
+    stopFollowing = null
+  }
+
+  const whileListening =
+    (subscribe: LiveValue<LiveMetrics>['subscribe']): LiveValue<LiveMetrics>['subscribe'] =>
+    (listener) => {
+      const unsubscribe = subscribe(listener)
+      listeners += 1
+      clearTimeout(linger)
+      stopFollowing ??= followStream({
+        wire,
+        open: watch,
+        onItem: accept,
+        onError: (error) => metrics.set({ ...metrics.get(), error }),
+      })
+      return () => {
+        unsubscribe()
+        listeners -= 1
+        if (listeners > 0) return
+        linger = setTimeout(() => {
+          unfollow()
+          onIdle?.()
+        }, LINGER_MS)
+      }
+    }
+
+  return {
+    get: metrics.get,
+    subscribe: whileListening(metrics.subscribe),
+    throttled: { get: throttled.get, subscribe: whileListening(throttled.subscribe) },
+    close() {
+      clearTimeout(linger)
+      unfollow()
+    },
+  }
+}
+
+/** @param now on the renderer's clock */
+export function withReading(before: LiveMetrics, reading: ClusterMetrics, now: number): LiveMetrics {
+  const at = Date.parse(reading.at)
+  return {
+    nodes: new Map(reading.nodes.map((each) => [each.nodeId, each])),
+    services: new Map(reading.services.map((each) => [each.serviceId, each])),
+    tasks: new Map(reading.tasks.map((each) => [each.taskId, each])),
+    missing: new Map(reading.missing.map((each) => [each.nodeId, each.error])),
+    trends: new Map([
+      // Keep the trends of nodes that are missing from this sample.
+      ...before.trends,
+      ...reading.nodes.map(
+        (node) => [node.nodeId, withPoint(before.trends.get(node.nodeId) ?? [], pointOf(node), at)] as const,
+      ),
+    ]),
+    at,
+    paceMs: reading.paceMs,
+    receivedAt: now,
+    error: null,
+  }
+}
+
+function withPoint(trend: readonly TrendPoint[], point: TrendPoint, now: number): readonly TrendPoint[] {
+  const recent = trend.filter((each) => each.at > now - TREND_WINDOW_MS)
+  return recent.at(-1)?.at === point.at ? recent : [...recent, point]
+}
+
+const pointOf = (node: NodeMetrics): TrendPoint => ({
+  at: Date.parse(node.at),
+  cpu: node.cpuPercent,
+  memory: percentOf(node.memoryUsed, node.memoryTotal),
+})
+
+/** Returns 0 to 100, or null if either value is unknown. */
+export const percentOf = (part: number | null, whole: number | null): number | null =>
+  part === null || whole === null || whole <= 0 ? null : Math.min(100, (part / whole) * 100)

@@ -1,0 +1,57 @@
+// The transport to the always-on host. The local backend relays its frames over SSH.
+import type { Client } from '../../shared/contract/index.ts'
+import { AppError, type AppErrorData } from '../../shared/errors.ts'
+import { TransportListeners } from '../../shared/rpc/transport.ts'
+import { errorData } from './followStream.ts'
+import type { TransportOpener } from './transport.ts'
+
+/** These errors also occur while the service restarts or updates. */
+const isTransient = ({ code, retryable }: AppError): boolean =>
+  retryable || code === 'port.closed' || code === 'host.otherVersion'
+
+/** @param onError receives the error of each failed attempt, and null after a success */
+export const createRelayedTransport =
+  (
+    { alwaysOn }: Pick<Client, 'alwaysOn'>,
+    name: string,
+    onError: (error: AppErrorData | null) => void,
+  ): TransportOpener =>
+  (signal) =>
+    new Promise((resolve, reject) => {
+      const listeners = new TransportListeners()
+      const stop = new AbortController()
+      const close = (reason = 'the always-on host is not responding'): void => {
+        stop.abort()
+        listeners.emitClose(reason)
+      }
+      const relay = async (): Promise<void> => {
+        for await (const item of alwaysOn.wire(
+          { name },
+          { signal: AbortSignal.any([signal, stop.signal]) },
+        )) {
+          if ('frames' in item) {
+            for (const frame of item.frames) listeners.emitMessage(frame)
+            continue
+          }
+          onError(null)
+          resolve({
+            send: (frame) => {
+              if (!listeners.closed) alwaysOn.send({ id: item.id, frame }).catch(() => close())
+            },
+            onMessage: (listener) => listeners.onMessage(listener),
+            onClose: (listener) => listeners.onClose(listener),
+            close,
+          })
+        }
+      }
+      relay()
+        .catch((error: unknown) => {
+          if (stop.signal.aborted) return
+          const data = errorData(error)
+          const failure = AppError.fromData(data)
+          onError(data)
+          // Stop retrying, because repeated failed logins can get this computer banned.
+          reject(isTransient(failure) ? failure : new AppError('rpc.forbidden', data.message))
+        })
+        .finally(close)
+    })

@@ -1,0 +1,99 @@
+// Collects data from every node: on mount, periodically, and after actions that change it.
+import { useEffect, useState } from 'react'
+import type { AppErrorData } from '../../shared/errors.ts'
+import type { Client } from '../../shared/contract/index.ts'
+import { useApi, useClient } from './ApiProvider.tsx'
+import { useOperations } from './cluster.ts'
+import { errorData, waitForTransport } from './followStream.ts'
+import type { LiveValue } from './liveValue.ts'
+import type { TransportStatus } from './transportStatus.ts'
+import { pause } from '../../shared/util/pause.ts'
+
+export interface NodeScan<T> {
+  /** The last complete result, or a partial result during the first scan. Null until the first response. */
+  readonly reading: T | null
+  readonly isReading: boolean
+  readonly error: AppErrorData | null
+  readonly again: () => void
+}
+
+export interface NodeScanOptions<T> {
+  readonly connectionId: string
+  /** Must be referentially stable. */
+  readonly read: (client: Client, signal: AbortSignal) => AsyncIterable<T>
+  /** The prefix of the action kinds that invalidate the data, such as `volume.`. */
+  readonly changedBy: string
+  /** Null disables polling. */
+  readonly intervalMs: number | null
+}
+
+export function useNodeScan<T extends { readonly ended: boolean }>({
+  connectionId,
+  read,
+  changedBy,
+  intervalMs,
+}: NodeScanOptions<T>): NodeScan<T> {
+  const client = useClient()
+  const { wire } = useApi()
+  const [round, setRound] = useState(0)
+  const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({ reading: null, isReading: true, error: null })
+  const changes = useOperations()
+    .filter(
+      (each) =>
+        each.connectionId === connectionId && each.endedAt !== null && each.action.kind.startsWith(changedBy),
+    )
+    .map(({ id }) => id)
+    .join()
+  // Only an effect dependency: a manual refresh or a finished action triggers a new scan.
+  const trigger = `${round} ${changes}`
+  useEffect(() => {
+    const stop = new AbortController()
+    const onStart = (): void => setState((before) => ({ ...before, isReading: true }))
+    const onResult = (next: T): void =>
+      setState(({ reading }) => ({ reading: pickVisibleResult(reading, next), isReading: !next.ended, error: null }))
+    const fail = (error: AppErrorData): void => setState((before) => ({ ...before, isReading: false, error }))
+    const open = (signal: AbortSignal): AsyncIterable<T> => read(client, signal)
+    void runScanLoop({ trigger, wire, read: open, intervalMs, onStart, onResult, fail }, stop.signal)
+    return () => stop.abort()
+  }, [client, wire, read, intervalMs, trigger])
+  return { ...state, again: () => setRound((before) => before + 1) }
+}
+
+/** Keeps the previous result until the next is complete, so that rows do not disappear during a refresh. */
+export function pickVisibleResult<T extends { readonly ended: boolean }>(before: T | null, next: T): T {
+  if (before === null || !before.ended || next.ended) return next
+  return before
+}
+
+interface ScanLoopOptions<T> {
+  readonly trigger: string
+  readonly wire: LiveValue<TransportStatus>
+  readonly read: (signal: AbortSignal) => AsyncIterable<T>
+  readonly intervalMs: number | null
+  readonly onStart: () => void
+  readonly onResult: (reading: T) => void
+  readonly fail: (error: AppErrorData) => void
+}
+
+/** Scans once if `intervalMs` is null, and otherwise until `signal` aborts. */
+async function runScanLoop<T>(
+  { wire, read, intervalMs, onStart, onResult, fail }: ScanLoopOptions<T>,
+  signal: AbortSignal,
+): Promise<void> {
+  for (;;) {
+    await waitForTransport(wire, signal)
+    if (signal.aborted) return
+    onStart()
+    try {
+      for await (const reading of read(signal)) {
+        if (signal.aborted) return
+        onResult(reading)
+      }
+    } catch (error) {
+      if (signal.aborted) return
+      fail(errorData(error))
+    }
+    if (intervalMs === null) return
+    await pause(intervalMs, signal)
+  }
+}

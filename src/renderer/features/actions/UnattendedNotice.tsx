@@ -1,0 +1,38 @@
+// Warns about the risks of running an action unattended, and offers a one-click fix.
+import { Button } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+
+interface UnattendedNoticeProps {
+  readonly connectionId: string
+  readonly risks: NonNullable<ActionPreview['unattended']>
+}
+
+export function UnattendedNotice({ connectionId, risks }: UnattendedNoticeProps) {
+  const client = useClient()
+  const prevent = useMutation({
+    mutationFn: async () => {
+      for (const { action } of risks) await client.actions.run({ connectionId, action })
+    },
+    onError: notifyError,
+  })
+  if (risks.length === 0) return null
+  return (
+    <AttentionNotice
+      tone="warn"
+      title="This update will run unattended"
+      actions={
+        <Button size="xs" variant="default" loading={prevent.isPending} onClick={() => prevent.mutate()}>
+          Set up rollback
+        </Button>
+      }
+    >
+      {risks.map(({ text }) => (
+        <p key={text}>{text}</p>
+      ))}
+    </AttentionNotice>
+  )
+}

@@ -1,0 +1,92 @@
+// Pages change the cluster only through this hook, which opens the matching dialog for an action.
+import { useCallback, useContext } from 'react'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { ClusterContext } from '../../api/cluster.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
+import { DrainDialog } from '../nodes/DrainDialog.tsx'
+import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
+import { RemoveNodeDialog } from '../nodes/RemoveNodeDialog.tsx'
+import { RoleDialog } from '../nodes/RoleDialog.tsx'
+import { ExecDialog } from '../terminals/ExecDialog.tsx'
+import { ImageDialog } from './ImageDialog.tsx'
+import { PreviewDialog } from './PreviewDialog.tsx'
+import { RemoveWithVolumes } from './RemoveWithVolumes.tsx'
+import { RollbackDialog } from './RollbackDialog.tsx'
+import { ScaleDialog } from './ScaleDialog.tsx'
+import { provisionalTitle } from './actionLabels.ts'
+
+/**
+ * Returns a function that opens the dialog for one action, or for several of the same kind. For scaling and
+ * image changes, pass the current value, and repeat it in `from` so that concurrent changes are detected.
+ * @param connectionId defaults to the current cluster
+ */
+export function useActionDialog(connectionId?: string): (action: ActionInput | readonly ActionInput[]) => void {
+  const store = useContext(ClusterContext)
+  return useCallback(
+    (input) => {
+      const actions = isList(input) ? input : [input]
+      const id = connectionId ?? store?.get().connection.id
+      if (id === undefined) throw new AppError('internal', 'An action was requested outside a cluster.')
+      const [first] = actions
+      if (first !== undefined) openActionDialog(id, [first, ...actions.slice(1)])
+    },
+    [connectionId, store],
+  )
+}
+
+const isList = (input: ActionInput | readonly ActionInput[]): input is readonly ActionInput[] =>
+  Array.isArray(input)
+
+function openActionDialog(connectionId: string, actions: readonly [ActionInput, ...ActionInput[]]): void {
+  openDialog(provisionalTitle(actions), ({ close, setTitle }) => (
+    <ActionDialog connectionId={connectionId} actions={actions} onTitle={setTitle} onClose={close} />
+  ))
+}
+
+export interface ActionDialogProps {
+  readonly connectionId: string
+  readonly actions: readonly [ActionInput, ...ActionInput[]]
+  /** Receives the title from the preview. */
+  readonly onTitle: (title: string) => void
+  readonly onClose: () => void
+}
+
+export function ActionDialog({ connectionId, actions, onTitle, onClose }: ActionDialogProps) {
+  const [first, ...rest] = actions
+  const common = { connectionId, onTitle, onClose }
+  if (first.kind === 'service.scale') {
+    const others = rest.filter((each) => each.kind === 'service.scale')
+    return <ScaleDialog {...common} actions={[first, ...others]} />
+  }
+  if (first.kind === 'service.image') {
+    const others = rest.filter((each) => each.kind === 'service.image')
+    return <ImageDialog {...common} actions={[first, ...others]} />
+  }
+  if (first.kind === 'service.exec' && rest.length === 0) return <ExecDialog {...common} action={first} />
+  if (first.kind === 'service.rollback' && rest.length === 0) {
+    return <RollbackDialog {...common} action={first} />
+  }
+  if (first.kind === 'node.role' && rest.length === 0) return <RoleDialog {...common} action={first} />
+  if (first.kind === 'cluster.rebalance' && rest.length === 0) {
+    return <RebalanceDialog {...common} action={first} />
+  }
+  if ((first.kind === 'stack.remove' || first.kind === 'app.remove') && rest.length === 0) {
+    return <RemoveWithVolumes {...common} action={first} />
+  }
+  if (first.kind === 'node.drain') {
+    return <DrainDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />
+  }
+  if (first.kind === 'node.remove') {
+    return (
+      <RemoveNodeDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />
+    )
+  }
+  if (first.kind === 'node.availability' && first.availability === 'active') {
+    return (
+      <ActivateDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />
+    )
+  }
+  return <PreviewDialog {...common} actions={actions} />
+}

@@ -1,0 +1,57 @@
+// Replaces the UI until the always-on host responds.
+import { Button } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import { address } from '../../api/addresses.ts'
+import { useApi } from '../../api/ApiProvider.tsx'
+import { useLiveValue, useTransportStatus } from '../../api/cluster.ts'
+import type { ActiveHost } from '../../api/activeHost.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import typography from '../../ui/typography.module.css'
+import { notifyError } from '../connections/notifyError.ts'
+import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
+import { HostBar } from './HostBar.tsx'
+import { useSwitchHost } from './useSwitchHost.ts'
+import frame from '../frame/Frame.module.css'
+import classes from './AlwaysOn.module.css'
+
+export function HostUnreachable({ host: { name, localClient, error: trouble } }: { readonly host: ActiveHost }) {
+  const { reconnect } = useApi()
+  const switchHost = useSwitchHost()
+  const error = useLiveValue(trouble)
+  const hasGivenUp = useTransportStatus().state === 'refused'
+  const open = useMutation({ mutationFn: () => localClient.alwaysOn.open(), onError: notifyError })
+  const isOtherVersion = error?.code === 'host.otherVersion'
+  return (
+    <div className={classes.unreachable}>
+      <HostBar />
+      <DesktopEvents />
+      <main className={frame.fullPage}>
+        <h1 className={typography.visuallyHidden}>Swarmdeck on {name}</h1>
+        {error === null ? (
+          <StatusLabel status="busy">Connecting to {name}</StatusLabel>
+        ) : (
+          <div className={`${frame.notice} ${classes.content}`}>
+            <ErrorNotice
+              error={error}
+              title={isOtherVersion ? `${name} runs another version.` : `${name} is unreachable.`}
+              onRetry={hasGivenUp ? () => location.reload() : reconnect}
+              action={
+                isOtherVersion ? (
+                  <Button size="xs" variant="default" loading={open.isPending} onClick={() => open.mutate()}>
+                    Open it in the browser
+                  </Button>
+                ) : (
+                  <Button size="xs" variant="default" onClick={() => switchHost(null, address.settings)}>
+                    Open settings on this computer
+                  </Button>
+                )
+              }
+            />
+            {!hasGivenUp && <StatusLabel status="busy">Swarmdeck keeps trying.</StatusLabel>}
+          </div>
+        )}
+      </main>
+    </div>
+  )
+}

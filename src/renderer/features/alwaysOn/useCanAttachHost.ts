@@ -1,0 +1,12 @@
+// Only an admin can configure an always-on host, and only from an instance that is not one itself.
+import { useQuery } from '@tanstack/react-query'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'
+import { useActiveHost } from '../../api/activeHost.ts'
+
+export function useCanAttachHost(): boolean {
+  const client = useClient()
+  const role = useQuery(appInfoQuery(client)).data?.role
+  const { data } = useQuery(backgroundQuery(client))
+  return useActiveHost() === null && role === 'admin' && data !== undefined && data.alwaysOn?.here !== true
+}

@@ -1,0 +1,75 @@
+// The app page's header, with its status, tabs and actions.
+import { ActionIcon, Button, Menu } from '@mantine/core'
+import { IconDots, IconExternalLink, IconGitCommit } from '@tabler/icons-react'
+import { Link, NavLink } from 'react-router'
+import type { App } from '../../../shared/model/app.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { address } from '../../api/addresses.ts'
+import { useClusterSelect } from '../../api/cluster.ts'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import tabs from '../../ui/PageTabs.module.css'
+import { Pill } from '../../ui/Pill.tsx'
+import { serviceStatus } from '../../ui/status.ts'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { AppMenuItems } from './AppMenu.tsx'
+import { openDeployCommit } from './DeployCommitDialog.tsx'
+
+export function AppHeader({ app, service }: { readonly app: App; readonly service: Service }) {
+  const { id: connectionId, demo: isDemo } = useClusterSelect(({ connection }) => connection)
+  const blocked = useBlocked()
+  const state = serviceStatus(service)
+  return (
+    <DetailHeader
+      crumb={{ label: 'Apps', to: address.apps(connectionId) }}
+      title={app.name}
+      pill={<Pill status={state.status}>{state.word}</Pill>}
+      tabs={
+        <nav className={tabs.tabs} aria-label="Pages of the app">
+          <NavLink to={address.app(connectionId, app.name)} end>
+            Overview
+          </NavLink>
+          <NavLink to={address.appLogs(connectionId, app.name)}>Logs</NavLink>
+        </nav>
+      }
+      actions={
+        <>
+          {app.url !== null && (
+            <Button
+              component="a"
+              href={app.url}
+              target="_blank"
+              rel="noreferrer"
+              variant="default"
+              leftSection={<IconExternalLink size={15} stroke={1.6} aria-hidden />}
+            >
+              Open site
+            </Button>
+          )}
+          <DisabledReason reason={blocked}>
+            <Button
+              variant="default"
+              leftSection={<IconGitCommit size={15} stroke={1.6} aria-hidden />}
+              onClick={() => openDeployCommit({ connectionId, app, isDemo })}
+            >
+              Deploy a commit…
+            </Button>
+          </DisabledReason>
+          <Button component={Link} to={address.service(connectionId, app.name)} variant="default">
+            Service
+          </Button>
+          <Menu position="bottom-end">
+            <Menu.Target>
+              <ActionIcon aria-label={`More actions on ${app.name}`}>
+                <IconDots size={16} stroke={1.6} aria-hidden />
+              </ActionIcon>
+            </Menu.Target>
+            <Menu.Dropdown>
+              <AppMenuItems app={app} service={service} />
+            </Menu.Dropdown>
+          </Menu>
+        </>
+      }
+    />
+  )
+}

@@ -1,0 +1,165 @@
+// A new app's domain or published port, with DNS and Traefik checks.
+import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
+import { useDebouncedValue } from '@mantine/hooks'
+import { useQuery } from '@tanstack/react-query'
+import { domainName, type ProxySettings } from '../../../../shared/model/proxy.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import { readProxySettings } from '../../../../shared/apps/proxyService.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useCluster } from '../../../api/cluster.ts'
+import { CopyButton } from '../../../ui/CopyButton.tsx'
+import type { FieldErrors } from '../../../ui/form/validation.ts'
+import { formatList } from '../../../ui/format.ts'
+import { Panel } from '../../../ui/Panel.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import classes from './NewApp.module.css'
+import type { Edits } from './newApp.ts'
+
+export interface DomainPanelProps {
+  readonly domain: string
+  /** Undefined if the swarm has no Traefik. */
+  readonly traefik: Service | undefined
+  /** The settings to use if Traefik has to be set up. */
+  readonly proxy: ProxySettings
+  readonly edits: Edits
+  readonly errors: FieldErrors
+  readonly onChange: (changes: Partial<Edits>) => void
+}
+
+const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
+
+export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }: DomainPanelProps) {
+  const { nodes } = useCluster()
+  const settings = traefik === undefined ? proxy : readProxySettings(traefik.labels)
+  const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
+  return (
+    <Panel title="Address">
+      <div className={classes.fields}>
+        <div className={classes.domain}>
+          <TextInput
+            {...plain}
+            label="Domain"
+            placeholder="none (use a published port)"
+            value={domain}
+            onChange={(event) => onChange({ domain: event.currentTarget.value.trim().toLowerCase() })}
+            error={errors['address']}
+          />
+          <TextInput
+            {...plain}
+            label="Path"
+            placeholder="/"
+            value={edits.path ?? ''}
+            disabled={domain === ''}
+            onChange={(event) => onChange({ path: event.currentTarget.value })}
+          />
+        </div>
+        {domain === '' ? (
+          <NumberInput
+            label="Published port"
+            description="The app is reachable on this port of every node."
+            placeholder="Docker chooses one"
+            value={edits.publishedPort ?? ''}
+            onChange={(publishedPort) => onChange({ publishedPort })}
+            error={errors['publishedPort']}
+            min={1}
+            max={65_535}
+            allowDecimal={false}
+          />
+        ) : (
+          <div className={classes.checks} aria-live="polite">
+            <DnsLine domain={domain} entry={settings?.node ?? null} />
+            {traefik === undefined ? (
+              <StatusLabel status="warn">
+                Traefik, the reverse proxy that routes domains to apps, will be set up first
+              </StatusLabel>
+            ) : (
+              <StatusLabel status="ok">{traefik.name} routes it</StatusLabel>
+            )}
+            {settings !== null && (
+              <StatusLabel status={settings.staging ? 'warn' : 'ok'}>
+                {settings.staging
+                  ? 'HTTPS with a staging certificate, which browsers do not trust'
+                  : 'HTTPS with a certificate from Let’s Encrypt'}
+              </StatusLabel>
+            )}
+          </div>
+        )}
+        {domain !== '' && traefik === undefined && (
+          <div className={classes.pair}>
+            <TextInput
+              label="Email for Let’s Encrypt"
+              type="email"
+              placeholder="ops@example.com"
+              value={proxy.email}
+              onChange={(event) => onChange({ proxy: { ...edits.proxy, email: event.currentTarget.value } })}
+              autoComplete="off"
+            />
+            <Select
+              label="Traefik runs on"
+              data={managers}
+              value={proxy.node}
+              onChange={(node) => onChange({ proxy: { ...edits.proxy, node: node ?? '' } })}
+              allowDeselect={false}
+            />
+            <Switch
+              label="Staging certificate"
+              description="For testing only, because browsers do not trust it. Let’s Encrypt limits failed requests for real certificates."
+              checked={proxy.staging}
+              onChange={(event) =>
+                onChange({ proxy: { ...edits.proxy, staging: event.currentTarget.checked } })
+              }
+              className={classes.wide ?? ''}
+            />
+          </div>
+        )}
+      </div>
+    </Panel>
+  )
+}
+
+/** @param entry hostname of the node that accepts requests, or null if every node does */
+export function DnsLine({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
+  const { connection, nodes } = useCluster()
+  const client = useClient()
+  const [debouncedDomain] = useDebouncedValue(domain, 500)
+  const isDomain = debouncedDomain === domain && domain !== '' && domainName.safeParse(domain).success
+  const dns = useQuery({
+    queryKey: ['dns', connection.id, debouncedDomain],
+    queryFn: ({ signal }) => client.apps.dns({ connectionId: connection.id, domain: debouncedDomain }, { signal }),
+    enabled: isDomain,
+    // Poll so that a newly created record shows up.
+    refetchInterval: 15_000,
+    retry: false,
+  }).data
+  if (!isDomain || dns === undefined) return null
+  const matchingNodes = nodes.filter(
+    ({ address, hostname }) => dns.addresses.includes(address) && (entry === null || hostname === entry),
+  )
+  if (matchingNodes.length > 0)
+    return (
+      <StatusLabel status="ok">
+        DNS points to{' '}
+        {matchingNodes.length > 3 ? `${matchingNodes.length} nodes` : formatList(matchingNodes.map(({ hostname }) => hostname))}
+      </StatusLabel>
+    )
+  const targetNode = nodes.find(({ hostname }) => entry === null || hostname === entry)
+  const record = `${domain} A ${targetNode?.address ?? ''}`
+  return (
+    <div>
+      <StatusLabel status="warn">
+        {dns.addresses.length === 0
+          ? 'No DNS record yet'
+          : `DNS points to ${formatList(dns.addresses)}, not directly to ${targetNode?.hostname ?? 'this swarm'}`}
+      </StatusLabel>
+      <div className={classes.record}>
+        <code>{record}</code>
+        <CopyButton text={record} label="Copy DNS record" />
+      </div>
+      <p className={classes.faint}>
+        {dns.addresses.length === 0
+          ? 'You can continue now. The certificate is issued once this record, or one with your public address, exists.'
+          : 'This is fine behind a router or load balancer that forwards ports 80 and 443. Otherwise, use the record above.'}
+      </p>
+    </div>
+  )
+}

@@ -1,0 +1,121 @@
+// Shows a preview's source, when it will be removed, and what it shares with its parent app.
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'react-router'
+import type { ActionInput } from '../../../../shared/actions/index.ts'
+import type { PreviewMark, PreviewShares } from '../../../../shared/model/appPreview.ts'
+import { address } from '../../../api/addresses.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useConnectionId } from '../../../api/cluster.ts'
+import { errorData } from '../../../api/followStream.ts'
+import { keys } from '../../../api/queries.ts'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { FactList } from '../../../ui/FactList.tsx'
+import type { Fact } from '../../../ui/FactStrip.tsx'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { Panel } from '../../../ui/Panel.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { ActionButton } from '../../actions/ActionButton.tsx'
+import classes from '../Apps.module.css'
+
+/** Rebuilds the latest commit with the current preview settings. */
+export const toRebuildAction = ({ of: app, branch, pullRequest }: PreviewMark): ActionInput => ({
+  kind: 'app.preview',
+  app,
+  ...(pullRequest === null ? { branch } : { pullRequest: pullRequest.number }),
+})
+
+export function PreviewDetailsPanel({ name, mark }: { readonly name: string; readonly mark: PreviewMark }) {
+  const connectionId = useConnectionId()
+  const client = useClient()
+  const shares = useQuery({
+    queryKey: [...keys.apps(connectionId), 'shares', name],
+    queryFn: ({ signal }) => client.previews.shares({ connectionId, app: name }, { signal }),
+    refetchInterval: 5_000,
+  })
+  const { of, branch, pullRequest, isFork } = mark
+  const request = pullRequest && `#${pullRequest.number} ${pullRequest.title}`
+  return (
+    <Panel
+      title="Preview"
+      count={
+        <>
+          of <Link to={address.app(connectionId, of)}>{of}</Link>
+        </>
+      }
+      action={
+        <ActionButton size="xs" action={toRebuildAction(mark)}>
+          Rebuild…
+        </ActionButton>
+      }
+    >
+      <FactList
+        facts={[
+          {
+            label: 'Branch',
+            value: (
+              <>
+                <span className={classes.mono}>{branch}</span>
+                {isFork && ', from a fork (new commits must be built manually)'}
+              </>
+            ),
+          },
+          ...(pullRequest === null
+            ? []
+            : [
+                {
+                  label: 'Pull request',
+                  value: /^https?:/i.test(pullRequest.url) ? (
+                    <a href={pullRequest.url} target="_blank" rel="noreferrer">
+                      {request}
+                    </a>
+                  ) : (
+                    request
+                  ),
+                },
+              ]),
+          {
+            label: 'Removed',
+            value: `when ${pullRequest === null ? 'the branch is deleted' : 'the pull request closes'}, with its images and volumes`,
+          },
+          ...(shares.data === undefined ? [] : factsOf(of, shares.data)),
+        ]}
+      />
+      {shares.isPending && <LoadingRows label="Comparing with the parent app" rows={3} />}
+      {shares.error !== null && (
+        <ErrorNotice error={errorData(shares.error)} onRetry={() => void shares.refetch()} />
+      )}
+    </Panel>
+  )
+}
+
+function factsOf(app: string, shares: PreviewShares): Fact[] {
+  const fact = (label: string, names: readonly string[]): Fact[] =>
+    names.length === 0 ? [] : [{ label, value: <span className={classes.mono}>{names.join(', ')}</span> }]
+  const { dataVariables, volumes, lacks } = shares
+  const data = [...dataVariables, ...volumes]
+  const shared = [
+    ...fact('Shared variables', shares.variables),
+    ...fact('Shared secrets', shares.secrets),
+    ...fact('Shared build secrets', shares.buildSecrets),
+    ...fact('Shared networks', shares.networks),
+    ...fact('Shared command', shares.before === '' ? [] : [shares.before]),
+  ]
+  return [
+    ...(data.length === 0
+      ? []
+      : [
+          {
+            label: 'Shared data',
+            value: (
+              <StatusLabel status="warn">{`Can change the data of ${app}: ${data.join(', ')}`}</StatusLabel>
+            ),
+          },
+        ]),
+    ...(shared.length + data.length === 0
+      ? [{ label: 'Shared', value: 'no variable, secret, network or volume' }]
+      : shared),
+    ...fact('Overrides', shares.ownVariables),
+    ...fact(`Only ${app} has`, [...new Set([...lacks.variables, ...lacks.secrets, ...lacks.networks])]),
+    ...fact(`Only ${app} runs`, lacks.before === '' ? [] : [lacks.before]),
+  ]
+}

@@ -1,0 +1,51 @@
+// Shows whether rules run on an always-on host or only while Swarmdeck is open.
+import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import { Link } from 'react-router'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { backgroundQuery } from '../../api/queries.ts'
+import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { useCanAttachHost } from '../alwaysOn/useCanAttachHost.ts'
+import classes from './Automation.module.css'
+
+export function RuleHostStatus({ missed, children }: { readonly missed: number; readonly children: ReactNode }) {
+  const client = useClient()
+  const otherProcess = useBackgroundOwner()
+  const canAttach = useCanAttachHost()
+  const { data } = useQuery(backgroundQuery(client))
+  if (data === undefined) return null
+  const { alwaysOn } = data
+  const link = canAttach && (
+    <Link to={address.settings}>{alwaysOn === null ? 'Set up an always-on host' : 'Always-on host'}</Link>
+  )
+  return (
+    <div className={classes.runsOn}>
+      {alwaysOn?.here === true ? (
+        <StatusLabel status="ok">
+          Runs on <b>{alwaysOn.name}</b>, always on
+        </StatusLabel>
+      ) : (
+        <StatusLabel status={alwaysOn === null ? 'warn' : alwaysOn.reachable === false ? 'bad' : 'idle'}>
+          These rules run only while {otherProcess ?? 'Swarmdeck'} is running on this computer.
+          {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
+          {alwaysOn?.reachable === true && (
+            <>
+              {' '}
+              Rules on <b>{alwaysOn.name}</b> do not depend on it.
+            </>
+          )}
+          {alwaysOn?.reachable === false && (
+            <>
+              {' '}
+              <b>{alwaysOn.name}</b> is unreachable, so its rules may not be running.
+            </>
+          )}
+        </StatusLabel>
+      )}
+      {link}
+      {children}
+    </div>
+  )
+}

@@ -1,0 +1,69 @@
+// Lets an action dialog save its actions as a rule instead of running them.
+import { notifications } from '@mantine/notifications'
+import { useMutation } from '@tanstack/react-query'
+import { createContext, useContext } from 'react'
+import { action, type Action, type ActionInput } from '../../../shared/actions/index.ts'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { errorData } from '../../api/followStream.ts'
+import { withoutFrom } from '../actions/withoutFrom.ts'
+import { useTrigger, type TriggerState } from './useTrigger.ts'
+
+/** Set by the rule editor: an action's dialog then returns its actions instead of running them or creating a rule. */
+export const ApplyToRule = createContext<((actions: readonly Action[]) => void) | null>(null)
+
+/** Replaces the name that an action's dialog proposes for a new rule. */
+export const RuleName = createContext<string | null>(null)
+
+export interface SaveAsRule {
+  /** Whether the dialog edits the actions of a rule. */
+  readonly isEditing: boolean
+  /** Replaces the name that the dialog proposes. */
+  readonly ruleName: string | null
+  readonly trigger: TriggerState
+  readonly busy: boolean
+  readonly error: AppErrorData | null
+  /** @param name the rule's name, such as `Restart web` */
+  readonly save: (name: string, actions: readonly [ActionInput, ...ActionInput[]]) => void
+}
+
+export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAsRule {
+  const client = useClient()
+  const trigger = useTrigger()
+  const apply = useContext(ApplyToRule)
+  const ruleName = useContext(RuleName)
+  const add = useMutation({
+    mutationFn: (draft: Parameters<typeof client.automation.add>[0]) => client.automation.add(draft),
+    onSuccess: ({ name }) => {
+      onSaved()
+      notifications.show({
+        title: `Created the rule “${name}”`,
+        // Notifications are rendered outside the router, so this cannot be a Link.
+        message: <a href={`#${address.automation(connectionId)}`}>Open Automation</a>,
+      })
+    },
+  })
+  return {
+    ruleName,
+    isEditing: apply !== null,
+    trigger,
+    busy: add.isPending,
+    error: add.error === null ? null : errorData(add.error),
+    save: (name, actions) => {
+      // Drop the expected current values, because they may have changed by the time the rule runs.
+      const ruleActions = withoutFrom(actions).map((each) => action.parse(each))
+      if (apply !== null) return apply(ruleActions)
+      const { when } = trigger
+      if (when === null) return
+      const [first] = actions
+      const isByLoad = when.kind === 'load' && first.kind === 'service.scale'
+      const title = isByLoad
+        ? `Scale ${first.service} between ${when.min} and ${when.max}`
+        : (ruleName ?? name)
+      // Wait rather than skip, so that every alert is handled.
+      const overlap = when.kind === 'alert' ? 'wait' : 'skip'
+      add.mutate({ connectionId, name: title, on: true, when, actions: ruleActions, overlap })
+    },
+  }
+}

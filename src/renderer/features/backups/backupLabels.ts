@@ -1,0 +1,80 @@
+// Labels and formatting for backups and the data they cover.
+import { isUsable, type DataKind, type DataSource } from '../../../shared/model/backup.ts'
+import type { DataWithBackups, BackupSummary, DestinationState } from '../../../shared/model/backupOverview.ts'
+import type { Volume } from '../../../shared/model/volume.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
+
+const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
+  none: { status: 'bad', word: 'No backup' },
+  untrusted: { status: 'bad', word: 'Test failed' },
+  damaged: { status: 'bad', word: 'Damaged' },
+  undersized: { status: 'warn', word: 'Check size' },
+  unreached: { status: 'warn', word: 'Unreachable' },
+  outOfDate: { status: 'warn', word: 'Out of date' },
+  backedUp: { status: 'ok', word: 'Backed up' },
+  excluded: { status: 'idle', word: 'Excluded' },
+  unused: { status: 'idle', word: 'Not in use' },
+}
+const OTHER_SWARM: LabeledStatus = { status: 'idle', word: 'Other swarm' }
+export const getDataStatus = ({ state, cluster }: Pick<DataWithBackups, 'state' | 'cluster'>): LabeledStatus =>
+  cluster === null ? states[state] : OTHER_SWARM
+/** Most urgent first. */
+export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)
+
+/** Null if there is nothing to note about this backup. */
+export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
+  if (backup.fileProblem !== undefined)
+    return { status: 'bad', word: backup.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
+  if (backup.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
+  if (backup.empty === true) return { status: 'warn', word: 'Empty' }
+  if (backup.undersized === true) return { status: 'warn', word: 'Much smaller' }
+  if (backup.protected === true) return { status: 'ok', word: 'Last full backup' }
+  return backup.tested === undefined ? null : { status: 'ok', word: 'Tested' }
+}
+
+export const findLastGoodBackup = ({ copies }: DataWithBackups): BackupSummary | undefined =>
+  copies.find((backup) => isUsable(backup) && backup.undersized !== true)
+
+export const hasSizeWarning = ({ cluster, copies }: DataWithBackups): boolean =>
+  cluster === null && copies.some(({ undersized }) => undersized === true)
+
+const kinds: Readonly<Record<DataKind, string>> = {
+  volume: 'Volume',
+  postgres: 'PostgreSQL',
+  mysql: 'MySQL',
+  mongodb: 'MongoDB',
+  redis: 'Redis',
+}
+/** For example, `Volume on node4` or `PostgreSQL 17`. */
+export function formatDataKind({ kind, node, image, version, share }: DataWithBackups): string {
+  if (typeof share === 'string') return `Share ${share}`
+  if (kind === 'volume') return node === null ? kinds.volume : `Volume on ${node}`
+  const name = kind === 'mysql' && image?.includes('mariadb') === true ? 'MariaDB' : kinds[kind]
+  const [number] = /^\d+(?:\.\d+)?/.exec(version ?? '') ?? []
+  return number === undefined ? name : `${name} ${number}`
+}
+
+export const idOf = ({ cluster, otherSwarmId, dataId, name }: DataWithBackups): string =>
+  JSON.stringify([otherSwarmId ?? cluster, dataId, name])
+
+export const formatDestinations = ({ copies }: DataWithBackups): string =>
+  [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
+
+export const findLastTest = ({ copies }: DataWithBackups): BackupSummary['tested'] =>
+  copies
+    .flatMap(({ tested, earlierTest }) => tested ?? earlierTest ?? [])
+    .sort((a, b) => b.at.localeCompare(a.at))[0]
+
+export function formatLocation({ place }: Pick<DestinationState, 'place'>): string {
+  if (place.kind === 'folder') return `${place.path} on the computer that runs Swarmdeck`
+  if (place.kind === 's3')
+    return `${[place.bucket, place.folder].filter(Boolean).join('/')} at ${place.url.replace(/^https?:\/\//, '')}`
+  return place.endpoint.kind === 'ssh' ? `${place.path} on ${place.endpoint.user}@${place.endpoint.host}` : ''
+}
+
+/** One source for each node that has a volume of this name. */
+export const sourcesOf = ({ name, on }: Volume): DataSource[] =>
+  on.map(({ hostname }) => ({ kind: 'volume', volume: name, node: hostname }))
+
+export const sourceName = (source: DataSource): string =>
+  source.kind === 'volume' ? source.volume : source.service

@@ -1,0 +1,142 @@
+// Shows an unknown host key's fingerprint. The user must verify it before trusting it.
+import { Checkbox, Modal, SegmentedControl, TextInput } from '@mantine/core'
+import { IconKey } from '@tabler/icons-react'
+import { useQueryClient } from '@tanstack/react-query'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { keys } from '../../api/queries.ts'
+import { CommandLine } from '../../ui/CommandLine.tsx'
+import { CopyButton } from '../../ui/CopyButton.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { compareFingerprint, fingerprintGroups, keyFile, keyKind, type Comparison } from './hostKey.ts'
+import type { HostKeyDetails } from './sshErrorDetails.ts'
+import dialog from './Dialog.module.css'
+import classes from './HostKey.module.css'
+
+export interface VerifyHostKeyDialogProps {
+  /** The display name of the connection or node. */
+  readonly name: string
+  readonly hostKey: HostKeyDetails
+  readonly onClose: () => void
+  /** Called after the key is saved. Saved connections retry automatically. */
+  readonly onTrusted?: () => void
+}
+
+export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: VerifyHostKeyDialogProps) {
+  const client = useClient()
+  const queryClient = useQueryClient()
+  const form = useFormState<{ pasted: string; isCompared: boolean; remember: 'app' | 'user' }>({
+    initial: { pasted: '', isCompared: false, remember: 'app' },
+  })
+  const { pasted, isCompared, remember } = form.values
+  const { host, port, gate, fingerprint, key, keyType } = hostKey
+  const comparison = compareFingerprint(fingerprint, keyType, pasted)
+  const canTrust = comparison.outcome === 'agrees' || (isCompared && comparison.outcome !== 'differs')
+
+  const trust = async () => {
+    if (!canTrust) return
+    await client.connections.trustHostKey({ host, port, gate, key, remember })
+    void queryClient.invalidateQueries({ queryKey: keys.audits })
+    onTrusted?.()
+    onClose()
+  }
+  return (
+    <Modal
+      opened
+      onClose={onClose}
+      title={`Verify the host key of ${name}`}
+      size={560}
+      withCloseButton={false}
+      // It can open on top of another dialog.
+      zIndex={300}
+    >
+      <DialogForm
+        form={form}
+        onSubmit={trust}
+        onCancel={onClose}
+        submitLabel="Trust this key"
+        disabled={!canTrust}
+        errorTitle="The key was not saved."
+        note={
+          <SegmentedControl
+            aria-label="Where to save the key"
+            {...form.field('remember')}
+            data={[
+              { value: 'app', label: 'Swarmdeck only' },
+              { value: 'user', label: '~/.ssh/known_hosts' },
+            ]}
+          />
+        }
+      >
+        <p className={`${dialog.intro} ${classes.intro}`}>
+          This computer has not connected to{' '}
+          <b>
+            {host}:{port}
+          </b>{' '}
+          {gate === undefined ? '' : `behind ${gate} `}before. Compare its key with a source that you trust.
+          After that, Swarmdeck rejects any other key.
+        </p>
+        <div className={classes.key}>
+          <div className={classes.keyHead}>
+            <IconKey size={14} stroke={1.6} aria-hidden />
+            {keyKind(keyType)}
+            <span>SHA256</span>
+            <CopyButton text={fingerprint} label="Copy fingerprint" />
+          </div>
+          <div className={classes.groups} role="img" aria-label={`Fingerprint ${fingerprint}`}>
+            {fingerprintGroups(fingerprint).map((group, index) => (
+              <span key={index}>{group}</span>
+            ))}
+          </div>
+        </div>
+        <div className={classes.how}>
+          <h3>How to compare</h3>
+          <p className={dialog.intro}>
+            Run this on the server&apos;s console, or use the fingerprint that your provider showed at
+            creation:
+          </p>
+          <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
+        </div>
+        <TextInput label="Paste the output" {...form.text('pasted')} {...monoText} data-autofocus />
+        <div className={classes.verdict} role="status">
+          <ComparisonResult comparison={comparison} />
+          {(comparison.outcome === 'empty' ||
+            comparison.outcome === 'unreadable' ||
+            comparison.outcome === 'otherKind') && (
+            <Checkbox label="I compared it" {...form.checkbox('isCompared')} />
+          )}
+        </div>
+      </DialogForm>
+    </Modal>
+  )
+}
+
+function ComparisonResult({ comparison }: { readonly comparison: Comparison }) {
+  switch (comparison.outcome) {
+    case 'empty':
+      return null
+    case 'agrees':
+      return (
+        <StatusLabel status="ok" strong>
+          The fingerprints match
+        </StatusLabel>
+      )
+    case 'differs':
+      return (
+        <StatusLabel status="bad" strong>
+          The fingerprints do not match. Do not trust this key: someone may be intercepting the connection.
+        </StatusLabel>
+      )
+    case 'otherKind':
+      return (
+        <StatusLabel status="warn">
+          That is the server&apos;s {comparison.kind} key. Paste the fingerprint for the key type shown above.
+        </StatusLabel>
+      )
+    case 'unreadable':
+      return <StatusLabel status="warn">The text contains no complete SHA256 fingerprint.</StatusLabel>
+  }
+  return null
+}

@@ -1,0 +1,38 @@
+// Offers the upgrade dialog when an image change is rejected because it would change a database's major version.
+import { Button } from '@mantine/core'
+import { z } from 'zod'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import { serviceOf, useLiveCluster } from '../../api/cluster.ts'
+import { openUpgrade } from './UpgradeDialog.tsx'
+
+const upgradeDetails = z.object({ service: z.string(), image: z.string() })
+
+interface UpgradeButtonProps {
+  readonly connectionId: string
+  readonly error: AppErrorData
+  /** Called before the upgrade dialog opens. */
+  readonly onLeave?: () => void
+}
+
+export function UpgradeButton({ connectionId, error, onLeave }: UpgradeButtonProps) {
+  const state = useLiveCluster(connectionId)?.get()
+  const requested = upgradeDetails.safeParse(error.details?.['raise']).data
+  const service = requested === undefined || state === undefined ? null : serviceOf(state, requested.service)
+  const record = service === null ? null : readDatabaseRecord(service.labels)
+  if (service === null || record === null) return null
+  return (
+    <div>
+      <Button
+        variant="default"
+        size="xs"
+        onClick={() => {
+          onLeave?.()
+          openUpgrade(connectionId, { ...record, service }, requested?.image)
+        }}
+      >
+        Upgrade…
+      </Button>
+    </div>
+  )
+}

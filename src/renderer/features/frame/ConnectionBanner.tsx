@@ -1,0 +1,143 @@
+// Warns that the cluster data is stale, with its age, the cause and the time of the next retry.
+import { Button } from '@mantine/core'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import type { Failover } from '../../../shared/model/connection.ts'
+import { isOffline } from '../../../shared/model/connectionStatus.ts'
+import { useApi } from '../../api/ApiProvider.tsx'
+import { useTransportStatus, type ClusterSnapshot } from '../../api/cluster.ts'
+import { CopyButton } from '../../ui/CopyButton.tsx'
+import { errorReport } from '../../ui/ErrorNotice.tsx'
+import { formatExact } from '../../ui/format.ts'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { ConnectButton } from '../connections/ConnectButton.tsx'
+import { Countdown } from '../connections/Countdown.tsx'
+import { ConnectionFix } from '../connections/ConnectionFix.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
+import { Banner } from './Banner.tsx'
+
+export function ConnectionBanner({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const wire = useTransportStatus()
+  const api = useApi()
+  const { connection, link, live } = state
+  // If the page has lost the backend, BackendLostBanner already covers this.
+  if (wire.state !== 'open') return null
+  const failover = link.state === 'connected' ? link.failover : undefined
+  if (live && failover?.answers && failover.error !== null && needsUserAction(failover.error)) {
+    return <SavedManagerBanner connectionId={connection.id} failover={failover} error={failover.error} />
+  }
+  // OfflineBanner covers all clusters at once.
+  if (live || isOffline(link)) return null
+  const asOf = <AsOf at={state.asOf} />
+  switch (link.state) {
+    case 'connected':
+      return state.problem !== null ? (
+        <Banner
+          status="bad"
+          detail={state.problem.message}
+          actions={<CopyButton text={errorReport(state.problem)} label="Copy details" />}
+        >
+          <b>Cannot read the cluster. Retrying automatically.</b> {asOf}
+        </Banner>
+      ) : (
+        <Banner status="busy">
+          {state.synced ? (
+            <>
+              <b>Reloading the cluster.</b> {asOf}
+            </>
+          ) : (
+            <b>Loading tasks. Health and nodes will appear shortly.</b>
+          )}
+        </Banner>
+      )
+    case 'connecting':
+      return (
+        <Banner status="busy" detail={link.step}>
+          <b>Connecting.</b> {asOf}
+        </Banner>
+      )
+    case 'asking':
+      return (
+        <Banner status="warn">
+          <b>{link.host} is waiting for your input.</b> {asOf}
+        </Banner>
+      )
+    case 'idle':
+      return (
+        <Banner status="idle" actions={<ConnectButton connectionId={connection.id} />}>
+          <b>Not connected.</b> {asOf}
+        </Banner>
+      )
+    case 'reconnecting':
+    case 'failed':
+      return (
+        <Banner
+          status={link.state === 'failed' ? 'bad' : 'busy'}
+          detail={link.error.message}
+          actions={
+            <>
+              <ConnectionFix
+                connection={connection}
+                error={link.error}
+                onRetry={() => void api.client.connections.connect({ id: connection.id }).catch(notifyError)}
+              />
+              {/* Brief outages usually resolve themselves, so offer other managers only after a few attempts. */}
+              {(link.state === 'failed' || link.attempt > 2) && (
+                <OtherManagersButton connection={connection} />
+              )}
+              <CopyButton text={errorReport(link.error)} label="Copy details" />
+            </>
+          }
+        >
+          <b>{link.state === 'failed' ? 'The connection is down.' : 'Reconnecting.'}</b> {asOf}
+          {link.nextTryAt !== null && (
+            <span aria-live="off">
+              {' '}
+              Retrying <Countdown until={link.nextTryAt} />.
+            </span>
+          )}
+        </Banner>
+      )
+  }
+  return null
+}
+
+/** A restarting Docker daemon recovers without help. */
+const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
+
+/** The saved manager responds, but the user has to fix it, for example by unlocking or promoting it. */
+function SavedManagerBanner({
+  connectionId,
+  failover: { from, to },
+  error,
+}: {
+  readonly connectionId: string
+  readonly failover: Failover
+  readonly error: AppErrorData
+}) {
+  const api = useApi()
+  const open = () => void api.client.connections.connect({ id: connectionId }).catch(notifyError)
+  return (
+    <Banner
+      status="warn"
+      detail={`You are connected through ${to}.`}
+      actions={
+        <Button size="xs" variant="default" onClick={open}>
+          {error.code === 'swarm.locked' ? `Unlock ${from}…` : `Open ${from}`}
+        </Button>
+      }
+    >
+      <b>{error.message}</b>
+    </Banner>
+  )
+}
+
+function AsOf({ at }: { readonly at: string | null }) {
+  if (at === null) return null
+  return (
+    <>
+      Showing data from {formatExact(at)} (<RelativeTime at={at} suffix="ago" />
+      ).
+    </>
+  )
+}

@@ -1,0 +1,52 @@
+// Computes the object count and the worst status for each sidebar item.
+import { isApp } from '../../../shared/apps/appRecord.ts'
+import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import type { ClusterObjects } from '../../api/applyChanges.ts'
+import { nodeStatus, serviceStatus, type Status, type LabeledStatus } from '../../ui/status.ts'
+
+export interface SidebarSummary {
+  readonly count: number
+  /** Null if nothing needs attention. */
+  readonly worst: Status | null
+  /** The label for `worst`. */
+  readonly word: string | null
+}
+
+/** Most severe first. Healthy and intentionally stopped objects are not flagged. */
+const statusesBySeverity: readonly Status[] = ['bad', 'warn', 'hold', 'busy']
+
+type SummaryInput = ClusterObjects & { readonly health?: ClusterHealth | null }
+
+export const summarizeNodes = ({ nodes, tasksByNode, health }: SummaryInput): SidebarSummary =>
+  cachedNodeSummary(nodes, tasksByNode, health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false)
+export const summarizeServices = ({ services }: ClusterObjects): SidebarSummary => cachedServiceSummary(services)
+export const summarizeStacks = ({ services }: ClusterObjects): SidebarSummary => cachedStackSummary(services)
+export const summarizeApps = ({ services }: ClusterObjects): SidebarSummary => cachedAppSummary(services)
+export const summarizeNetworks = ({ networks }: ClusterObjects): SidebarSummary => toSummary(networks.length, [])
+
+const cachedNodeSummary = memoize(
+  (nodes: SummaryInput['nodes'], tasksByNode: SummaryInput['tasksByNode'], isBroken: boolean): SidebarSummary =>
+    toSummary(nodes.length, [
+      ...nodes.map((node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0)),
+      ...(isBroken ? [{ status: 'bad', word: 'Packet loss' } as const] : []),
+    ]),
+)
+const cachedServiceSummary = memoize((services: SummaryInput['services']): SidebarSummary =>
+  toSummary(services.length, services.map(serviceStatus)),
+)
+const cachedStackSummary = memoize((services: SummaryInput['services']): SidebarSummary =>
+  toSummary(new Set(services.flatMap((each) => each.stack ?? [])).size, []),
+)
+const cachedAppSummary = memoize((services: SummaryInput['services']): SidebarSummary => {
+  const apps = services.filter(({ labels }) => isApp(labels))
+  return toSummary(apps.length, apps.map(serviceStatus))
+})
+
+function toSummary(count: number, statuses: readonly LabeledStatus[]): SidebarSummary {
+  for (const status of statusesBySeverity) {
+    const found = statuses.find((each) => each.status === status)
+    if (found) return { count, worst: status, word: found.word }
+  }
+  return { count, worst: null, word: null }
+}

@@ -1,0 +1,279 @@
+// Table cells for metrics. Each subscribes to the metrics itself, so the table does not rerender.
+import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useConnectionId } from '../../api/cluster.ts'
+import { useMetrics, type LiveMetrics, type TrendPoint } from '../../api/metrics.ts'
+import { percentOf, TREND_WINDOW_MS } from '../../api/metricsStore.ts'
+import { metricsQuery } from '../../api/queries.ts'
+import { UnknownValue } from '../../ui/Dash.tsx'
+import { formatBytes, formatSeconds } from '../../ui/format.ts'
+import { UsageBar, getUsageLevel } from '../../ui/UsageBar.tsx'
+import { Sparkline } from '../../ui/Sparkline.tsx'
+import typography from '../../ui/typography.module.css'
+import {
+  formatLoad,
+  formatPercent,
+  formatRate,
+  loadOfServices,
+  loadOfTask,
+  nodePercent,
+  defaultWarnAt,
+  explainMissingNodeMetrics,
+  explainMissingTaskMetrics,
+  type Load,
+} from './formatMetrics.ts'
+import { useMetricAge } from './useMetricAge.ts'
+import { useWarningThresholds } from './useWarningThresholds.ts'
+import classes from './MetricCells.module.css'
+
+interface MetricValueProps {
+  readonly metrics: LiveMetrics
+  /** Null means the time of the latest reading. */
+  readonly at: string | null
+  readonly title?: string | undefined
+  readonly children: ReactNode
+}
+
+/** A value older than three poll intervals is grayed out and shows its age. */
+function MetricValue({ metrics, at, title, children }: MetricValueProps) {
+  const age = useMetricAge(metrics, at)
+  if (age === null) return <span title={title}>{children}</span>
+  return (
+    <span className={typography.faint} title={`${age} old`}>
+      {children}
+      <span className={typography.visuallyHidden}>, {age} old</span>
+    </span>
+  )
+}
+
+export interface NodeUsageProps {
+  readonly nodeId: string
+  readonly of: 'cpu' | 'memory' | 'disk'
+  /** Adds a sparkline of the last 15 minutes. */
+  readonly trend?: boolean
+}
+
+/** A node's CPU, memory or disk usage as a bar and a percentage. Disks also show the free space. */
+export function NodeUsage({ nodeId, of, trend = false }: NodeUsageProps) {
+  const metrics = useMetrics()
+  const node = metrics.nodes.get(nodeId)
+  const age = useMetricAge(metrics, node?.at ?? null)
+  const warnAt = useWarningThresholds(nodeId)
+  const percent = node === undefined ? null : nodePercent(node, of)
+  if (node === undefined || percent === null) return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+  const level = age === null ? getUsageLevel(percent, warnAt[of]) : undefined
+  return (
+    <span className={classes.share}>
+      {trend && of !== 'disk' && <NodeTrend nodeId={nodeId} of={of} />}
+      {age === null ? (
+        <UsageBar percent={percent} warnAt={warnAt[of]} />
+      ) : (
+        <span className={classes.age}>{age}</span>
+      )}
+      <span className={classes.percent} data-level={level} title={getUsageTitle(node, of)}>
+        <MetricValue metrics={metrics} at={node.at}>
+          {formatPercent(percent)}
+        </MetricValue>
+      </span>
+      {of === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
+        <span className={classes.free} data-level={level}>
+          {formatBytes(node.diskTotal - node.diskUsed)}
+        </span>
+      )}
+    </span>
+  )
+}
+
+interface NodeTrendProps {
+  readonly nodeId: string
+  readonly of: 'cpu' | 'memory'
+}
+
+const noPoints: readonly TrendPoint[] = []
+/** The history has a reading every 10 s; one may be missing. */
+const MAX_STEP_MS = 25_000
+
+const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | null): readonly TrendPoint[] =>
+  times.map((at, index) => ({
+    at,
+    cpu: cpu[0]?.values[index] ?? null,
+    memory: percentOf(memory[0]?.values[index] ?? null, memoryTotal),
+  }))
+
+/** A 15-minute sparkline that combines the recorded history with live readings. */
+function NodeTrend({ nodeId, of }: NodeTrendProps) {
+  const metrics = useMetrics()
+  const recorded = useQuery({
+    ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
+    // The trend cannot be drawn before the first reading, and the page's other requests are more urgent.
+    enabled: metrics.at !== null,
+    refetchInterval: false,
+    staleTime: 60_000,
+  }).data
+  const live = metrics.trends.get(nodeId) ?? noPoints
+  const total = metrics.nodes.get(nodeId)?.memoryTotal ?? null
+  const from = (metrics.at ?? 0) - TREND_WINDOW_MS
+  const liveFrom = live[0]?.at ?? Infinity
+  const earlier = recorded === undefined ? noPoints : trendOf(recorded, total)
+  const points = [...earlier.filter(({ at }) => at >= from && at < liveFrom), ...live]
+  return (
+    <Sparkline
+      color={of === 'cpu' ? 1 : 2}
+      maxStep={Math.max(MAX_STEP_MS, 2.5 * metrics.paceMs) / TREND_WINDOW_MS}
+      points={points.map((point) => {
+        const value = point[of]
+        return { x: Math.max(0, (point.at - from) / TREND_WINDOW_MS), y: value === null ? null : value / 100 }
+      })}
+    />
+  )
+}
+
+function getUsageTitle(node: NodeMetrics, of: 'cpu' | 'memory' | 'disk'): string | undefined {
+  if (of === 'cpu')
+    return node.load === null ? undefined : `Load ${node.load.map((each) => each.toFixed(2)).join(', ')}`
+  const [used, total] =
+    of === 'memory' ? [node.memoryUsed, node.memoryTotal] : [node.diskUsed, node.diskTotal]
+  return used === null || total === null ? undefined : `${formatBytes(used)} of ${formatBytes(total)}`
+}
+
+/** A node's network traffic in MiB/s, or its uptime. */
+export function NodeNumber({
+  nodeId,
+  of,
+}: {
+  readonly nodeId: string
+  readonly of: 'networkIn' | 'networkOut' | 'uptimeSeconds'
+}) {
+  const metrics = useMetrics()
+  const node = metrics.nodes.get(nodeId)
+  const value = node?.[of] ?? null
+  if (node === undefined || value === null) return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+  return (
+    <MetricValue metrics={metrics} at={node.at} title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}>
+      {of === 'uptimeSeconds' ? formatSeconds(value).split(' ').slice(0, 2).join(' ') : formatRate(value)}
+    </MetricValue>
+  )
+}
+
+export type LoadKind = 'cpu' | 'memory' | 'disk'
+
+/** The load of a service, or of all services of a stack. */
+export function ServicesLoad({
+  ids,
+  running,
+  of,
+}: {
+  readonly ids: readonly string[]
+  /** The number of running tasks, according to the managers. */
+  readonly running: number
+  readonly of: LoadKind
+}) {
+  const metrics = useMetrics()
+  const load = loadOfServices(ids, metrics)
+  const nodes = running === 0 || load !== null ? [] : [...metrics.missing.keys()]
+  return (
+    <LoadNumber
+      metrics={metrics}
+      load={load}
+      of={of}
+      at={null}
+      why={explainMissingTaskMetrics(running, nodes, metrics)}
+    />
+  )
+}
+
+export function TaskLoad({
+  task: { id, nodeId, phase },
+  tasksOf,
+  of,
+}: {
+  readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
+  /** The service or node whose task metrics are subscribed to. */
+  readonly tasksOf: TaskScope | null
+  readonly of: LoadKind
+}) {
+  const metrics = useMetrics(tasksOf)
+  const taskMetrics = metrics.tasks.get(id)
+  const why = explainMissingTaskMetrics(phase === 'running' ? 1 : 0, nodeId === null ? [] : [nodeId], metrics)
+  return (
+    <LoadNumber
+      metrics={metrics}
+      load={taskMetrics === undefined ? null : loadOfTask(taskMetrics)}
+      limit={taskMetrics?.memoryLimit ?? null}
+      throttledPercent={taskMetrics?.throttledPercent ?? 0}
+      of={of}
+      at={metrics.nodes.get(nodeId ?? '')?.at ?? null}
+      why={why}
+    />
+  )
+}
+
+interface LoadNumberProps {
+  readonly metrics: LiveMetrics
+  readonly load: Load | null
+  /** The memory limit. */
+  readonly limit?: number | null
+  /** The percentage of time in which the CPU limit throttled the task. */
+  readonly throttledPercent?: number
+  readonly of: LoadKind
+  readonly at: string | null
+  readonly why: string
+}
+
+function LoadNumber({ metrics, load, limit = null, throttledPercent = 0, of, at, why }: LoadNumberProps) {
+  const value = load === null ? null : loadValue(load, of)
+  if (load === null || value === null) return <UnknownValue reason={why} />
+  const isPartial = load.measured < load.running
+  const percent = of === 'memory' ? percentOf(value, limit) : null
+  const note = isPartial
+    ? `${load.measured} of ${load.running} tasks are measured`
+    : of === 'cpu' && throttledPercent >= 1
+      ? `Throttled by its CPU limit ${formatPercent(throttledPercent)} of the time`
+      : undefined
+  return (
+    <MetricValue metrics={metrics} at={at} title={note}>
+      {isPartial && '≥ '}
+      {of === 'cpu' ? formatLoad(value) : of === 'memory' ? formatBytes(value) : formatRate(value)}
+      {percent !== null && (
+        <span className={classes.ofLimit} data-level={getUsageLevel(percent, defaultWarnAt.memory)}>
+          {formatPercent(percent)}
+        </span>
+      )}
+    </MetricValue>
+  )
+}
+
+export const loadValue = (load: Load, of: LoadKind): number | null =>
+  of === 'cpu' ? load.cpuPercent : of === 'memory' ? load.memoryUsed : load.disk
+
+/** CPU and memory with 15-minute sparklines, for the node map. */
+export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
+  const metrics = useMetrics()
+  const node = metrics.nodes.get(nodeId)
+  const warnAt = useWarningThresholds(nodeId)
+  return (
+    <div className={classes.gauges}>
+      {(['cpu', 'memory'] as const).map((of) => {
+        const percent = node === undefined ? null : nodePercent(node, of)
+        return (
+          <div key={of} className={classes.gauge}>
+            <span className={classes.gaugeName}>{of === 'cpu' ? 'CPU' : 'Memory'}</span>
+            {node === undefined || percent === null ? (
+              <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+            ) : (
+              <span className={classes.gaugeValue} data-level={getUsageLevel(percent, warnAt[of])}>
+                <MetricValue metrics={metrics} at={node.at}>
+                  {formatPercent(percent)}
+                </MetricValue>
+              </span>
+            )}
+            <NodeTrend nodeId={nodeId} of={of} />
+          </div>
+        )
+      })}
+    </div>
+  )
+}

@@ -1,0 +1,125 @@
+// Metric columns shared by all tables. They sort by `settled`, which updates at most every 10 s.
+import type { ReactNode } from 'react'
+import type { Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { TaskScope } from '../../../shared/model/metrics.ts'
+import type { ThrottledMetrics } from '../../api/metrics.ts'
+import type { Column } from '../../ui/table/column.ts'
+import { loadValue, NodeNumber, NodeUsage, ServicesLoad, TaskLoad, type LoadKind } from './MetricCells.tsx'
+import { loadOfServices, loadOfTask, nodePercent, type Load } from './formatMetrics.ts'
+
+interface LoadColumns<Row> {
+  readonly cell: (row: Row, of: LoadKind) => ReactNode
+  readonly load: (row: Row) => Load | null
+  readonly memoryWidth: number
+  readonly settled: ThrottledMetrics
+}
+
+function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>): readonly Column<Row>[] {
+  const column = (of: LoadKind, label: string, width: number, priority: number): Column<Row> => ({
+    id: `${of}Load`,
+    label,
+    width,
+    priority,
+    align: 'right',
+    highestFirst: true,
+    sortSource: settled,
+    sortBy: (row) => {
+      const found = load(row)
+      return found === null ? null : loadValue(found, of)
+    },
+    cell: (row) => cell(row, of),
+  })
+  return [
+    column('cpu', 'CPU, cores', 84, 0),
+    column('memory', 'Memory', memoryWidth, 0),
+    column('disk', 'Disk, MiB/s', 88, 2),
+  ]
+}
+
+/** For services and stacks. A stack shows the sum of its services. */
+export const servicesLoadColumns = <Row,>(
+  servicesOf: (row: Row) => readonly Pick<Service, 'id' | 'running'>[],
+  settled: ThrottledMetrics,
+): readonly Column<Row>[] =>
+  loadColumns({
+    settled,
+    memoryWidth: 90,
+    load: (row) =>
+      loadOfServices(
+        servicesOf(row).map((each) => each.id),
+        settled.get(),
+      ),
+    cell: (row, of) => {
+      const services = servicesOf(row)
+      return (
+        <ServicesLoad
+          ids={services.map((each) => each.id)}
+          running={services.reduce((sum, each) => sum + each.running, 0)}
+          of={of}
+        />
+      )
+    },
+  })
+
+export const taskLoadColumns = (settled: ThrottledMetrics, of: TaskScope | null): readonly Column<Task>[] =>
+  loadColumns({
+    settled,
+    memoryWidth: 126,
+    load: (task) => {
+      const found = settled.get().tasks.get(task.id)
+      return found === undefined ? null : loadOfTask(found)
+    },
+    cell: (task, kind) => <TaskLoad task={task} tasksOf={of} of={kind} />,
+  })
+
+/** CPU, memory, disk, network traffic and uptime. */
+export function nodeMetricColumns<Row>(
+  nodeOf: (row: Row) => Pick<SwarmNode, 'id'>,
+  settled: ThrottledMetrics,
+): readonly Column<Row>[] {
+  const usageColumn = (of: 'cpu' | 'memory' | 'disk', label: string): Column<Row> => ({
+    id: `${of}Share`,
+    label,
+    width: of === 'disk' ? 166 : 110,
+    highestFirst: true,
+    sortSource: settled,
+    sortBy: (row) => {
+      const node = settled.get().nodes.get(nodeOf(row).id)
+      return node === undefined ? null : nodePercent(node, of)
+    },
+    cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} />,
+    ...(of !== 'disk' && {
+      wide: {
+        label: `${label}, 15 min`,
+        width: 154,
+        cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} trend />,
+      },
+    }),
+  })
+  const number = (
+    of: 'networkIn' | 'networkOut' | 'uptimeSeconds',
+    label: string,
+    width: number,
+    priority: number,
+  ): Column<Row> => ({
+    id: of,
+    label,
+    width,
+    priority,
+    align: 'right',
+    highestFirst: true,
+    sortSource: settled,
+    sortBy: (row) => settled.get().nodes.get(nodeOf(row).id)?.[of] ?? null,
+    cell: (row) => <NodeNumber nodeId={nodeOf(row).id} of={of} />,
+  })
+  return [
+    usageColumn('cpu', 'CPU'),
+    usageColumn('memory', 'Memory'),
+    usageColumn('disk', 'Disk used'),
+    number('networkIn', 'In, MiB/s', 68, 3),
+    number('networkOut', 'Out', 48, 3),
+    number('uptimeSeconds', 'Uptime', 60, 2),
+  ]
+}

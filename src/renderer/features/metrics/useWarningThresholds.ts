@@ -1,0 +1,30 @@
+// A node's metrics turn amber at the threshold at which an alert rule would fire.
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import type { AlertRule } from '../../../shared/model/alert.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useNode } from '../../api/cluster.ts'
+import { alertRulesQuery } from '../../api/queries.ts'
+import { defaultWarnAt } from './formatMetrics.ts'
+
+type Limits = Readonly<Record<keyof typeof defaultWarnAt, number>>
+
+export function useWarningThresholds(nodeId: string): Limits {
+  const rules = useQuery({ ...alertRulesQuery(useClient()), staleTime: 60_000 }).data?.rules
+  const name = useNode(nodeId)?.hostname
+  return useMemo(() => getWarningThresholds(rules ?? [], name), [rules, name])
+}
+
+/** For each metric, the lowest threshold of the rules that cover this node, or else the default. */
+export function getWarningThresholds(rules: readonly AlertRule[], name: string | undefined): Limits {
+  const watched = rules.filter(
+    ({ on, only }) => on && (only.length === 0 || (name !== undefined && only.includes(name))),
+  )
+  const lowest = (of: keyof Limits): number => {
+    const limits = watched.flatMap(({ when }) =>
+      when.kind === 'figure' && when.figure === of ? when.over : [],
+    )
+    return limits.length === 0 ? defaultWarnAt[of] : Math.min(...limits)
+  }
+  return { cpu: lowest('cpu'), memory: lowest('memory'), disk: lowest('disk') }
+}

@@ -1,0 +1,59 @@
+// Current metrics that the charts do not show: per-core usage, load, swap and pressure.
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import { useMetrics } from '../../api/metrics.ts'
+import { FactStrip } from '../../ui/FactStrip.tsx'
+import { formatBytes } from '../../ui/format.ts'
+import { getUsageLevel } from '../../ui/UsageBar.tsx'
+import { formatPercent } from '../metrics/formatMetrics.ts'
+import classes from './NodeLiveMetrics.module.css'
+
+export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
+  const metrics = useMetrics().nodes.get(nodeId)
+  if (metrics === undefined) return null
+  const { load, cores, perCore, pressure } = metrics
+  const facts = [
+    ...(perCore.length > 1 ? [{ label: 'Per core', value: <Cores perCore={perCore} /> }] : []),
+    ...(load === null
+      ? []
+      : [
+          {
+            label: 'Load over 1, 5 and 15 min',
+            value: `${load.map((each) => each.toFixed(2)).join(', ')} on ${cores} cores`,
+          },
+        ]),
+    ...swapFact(metrics),
+    ...(pressure === null
+      ? []
+      : [
+          {
+            label: 'Time spent waiting, last 10 s',
+            value: `CPU ${formatPercent(pressure.cpu)}, memory ${formatPercent(pressure.memory)}, disk ${formatPercent(pressure.io)}`,
+          },
+        ]),
+  ]
+  return facts.length === 0 ? null : (
+    <div className={classes.now}>
+      <FactStrip facts={facts} />
+    </div>
+  )
+}
+
+function swapFact({ swapUsed, swapTotal }: NodeMetrics) {
+  if (swapUsed === null || swapTotal === null) return []
+  const value = swapTotal === 0 ? 'None' : `${formatBytes(swapUsed)} of ${formatBytes(swapTotal)}`
+  return [{ label: 'Swap', value }]
+}
+
+const BUSY_CORE_PERCENT = 90
+
+function Cores({ perCore }: Pick<NodeMetrics, 'perCore'>) {
+  return (
+    <span className={classes.cores} role="img" aria-label={perCore.map(formatPercent).join(', ')}>
+      {perCore.map((percent, index) => (
+        <span key={index} title={`Core ${index + 1}: ${formatPercent(percent)}`}>
+          <i data-level={getUsageLevel(percent, BUSY_CORE_PERCENT)} style={{ height: `${Math.min(100, percent)}%` }} />
+        </span>
+      ))}
+    </span>
+  )
+}

@@ -1,0 +1,222 @@
+// A matrix with sources as rows and targets as columns. It has one tab stop; arrow keys move between cells and
+// Enter opens one. With more than 12 nodes, the cells are compact and the headers are sticky.
+import { memo, useState, type KeyboardEvent, type MouseEvent } from 'react'
+import classes from './ConnectivityGrid.module.css'
+import typography from '../../../ui/typography.module.css'
+
+/** `waiting` means not tested. */
+export type CellState = 'open' | 'blocked' | 'busy' | 'waiting' | 'unknown'
+
+export interface PairCell {
+  readonly from: string
+  readonly to: string
+  readonly state: CellState
+  /** One square per port, in the order of the legend. */
+  readonly squares: readonly CellState[]
+  /** Shown below the squares, for example `0.4 ms`. */
+  readonly text: string
+  /** Accessible description of the cell. */
+  readonly label: string
+}
+
+export interface ConnectivityGridProps {
+  readonly label: string
+  readonly ids: readonly string[]
+  readonly names: ReadonlyMap<string, string>
+  /** Muted text after a column's name, for example `.11`. */
+  readonly notes?: ReadonlyMap<string, string>
+  /** Keyed by `from>to`. */
+  readonly cells: ReadonlyMap<string, PairCell>
+  readonly selected: string | null
+  readonly onSelect: (pair: string) => void
+}
+
+const MAX_FULL_SIZE_NODES = 12
+
+export function ConnectivityGrid({ label, ids, names, notes, cells, selected, onSelect }: ConnectivityGridProps) {
+  const isSmall = ids.length > MAX_FULL_SIZE_NODES
+  const [tabbed, setTabbed] = useState<string | null>(null)
+  const first = ids[1] === undefined ? null : `${ids[0]}>${ids[1]}`
+  const tabStop = tabbed ?? selected ?? first
+  const bad = [...cells.values()].filter((each) => each.state === 'blocked')
+  const longest = Math.max(...ids.map((id) => (names.get(id) ?? id).length), 8)
+  const badFrom = new Set(bad.map((each) => each.from))
+  const badTo = new Set(bad.map((each) => each.to))
+  const choose = (event: MouseEvent | KeyboardEvent) => {
+    const pair = pairOf(event.target)
+    if (pair === null) return
+    setTabbed(pair)
+    onSelect(pair)
+  }
+  const onKeyDown = (event: KeyboardEvent) => {
+    const pair = pairOf(event.target)
+    if (pair === null) return
+    if (event.key === 'Enter' || event.key === ' ') {
+      event.preventDefault()
+      choose(event)
+      return
+    }
+    const step = arrows[event.key]
+    if (step === undefined) return
+    event.preventDefault()
+    const next = findNeighbor(ids, pair, step)
+    if (next === null) return
+    setTabbed(next)
+    event.currentTarget.querySelector<HTMLElement>(`[data-pair="${CSS.escape(next)}"]`)?.focus()
+  }
+  return (
+    <div className={classes.scroller} data-small={isSmall || undefined}>
+      <table
+        role="grid"
+        aria-label={label}
+        className={classes.grid}
+        data-small={isSmall || undefined}
+        onClick={choose}
+        onKeyDown={onKeyDown}
+      >
+        <thead>
+          <tr>
+            <th
+              scope="col"
+              className={classes.corner}
+              style={{ width: `calc(${Math.min(longest, 18)}ch + 24px)` }}
+            >
+              <span>from</span> <span>to</span>
+            </th>
+            {ids.map((id) => (
+              <th key={id} scope="col" data-bad={badTo.has(id) || undefined} title={names.get(id)}>
+                <span>{names.get(id) ?? id}</span>
+                {!isSmall && notes?.get(id) !== undefined && (
+                  <span className={classes.note}> {notes.get(id)}</span>
+                )}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {ids.map((from) => (
+            <Row
+              key={from}
+              from={from}
+              name={names.get(from) ?? from}
+              isBad={badFrom.has(from)}
+              ids={ids}
+              cells={ids.map((to) => cells.get(`${from}>${to}`) ?? null)}
+              selected={pairInRow(selected, from)}
+              tabStop={pairInRow(tabStop, from)}
+              isSmall={isSmall}
+            />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+}
+
+const pairInRow = (pair: string | null, from: string): string | null =>
+  pair !== null && pair.startsWith(`${from}>`) ? pair : null
+
+const pairOf = (target: EventTarget): string | null =>
+  target instanceof Element ? (target.closest('[data-pair]')?.getAttribute('data-pair') ?? null) : null
+
+interface RowProps {
+  readonly from: string
+  readonly name: string
+  readonly isBad: boolean
+  readonly ids: readonly string[]
+  readonly cells: readonly (PairCell | null)[]
+  readonly selected: string | null
+  readonly tabStop: string | null
+  readonly isSmall: boolean
+}
+
+/** Rows can have 100 cells, so they rerender only if a cell's appearance changes. */
+const renderKeyOf = (cells: RowProps['cells']): string =>
+  cells.map((each) => (each === null ? '' : `${each.state}${each.squares.join()}${each.text}`)).join('|')
+
+const Row = memo(
+  function Row({ name, isBad, ids, cells, selected, tabStop, isSmall }: RowProps) {
+    return (
+      <tr>
+        <th scope="row" data-bad={isBad || undefined} title={name}>
+          {name}
+        </th>
+        {cells.map((cell, index) => {
+          if (cell === null)
+            return (
+              <td key={ids[index]} role="gridcell" className={typography.faint}>
+                {isSmall ? '' : '–'}
+              </td>
+            )
+          const pair = `${cell.from}>${cell.to}`
+          return (
+            <td
+              key={ids[index]}
+              role="gridcell"
+              className={classes.cell}
+              data-pair={pair}
+              data-state={cell.state}
+              aria-label={cell.label}
+              aria-selected={pair === selected}
+              tabIndex={pair === tabStop ? 0 : -1}
+              {...(isSmall ? { title: cell.label } : {})}
+            >
+              {isSmall ? (
+                <Square state={cell.state} />
+              ) : (
+                <>
+                  <span className={classes.squares}>
+                    {cell.squares.map((state, at) => (
+                      <Square key={at} state={state} />
+                    ))}
+                  </span>
+                  <span className={classes.text}>{cell.text}</span>
+                </>
+              )}
+            </td>
+          )
+        })}
+      </tr>
+    )
+  },
+  (a, b) =>
+    a.name === b.name &&
+    a.isBad === b.isBad &&
+    a.isSmall === b.isSmall &&
+    a.selected === b.selected &&
+    a.tabStop === b.tabStop &&
+    a.ids.join() === b.ids.join() &&
+    renderKeyOf(a.cells) === renderKeyOf(b.cells),
+)
+
+/** A filled square means open. Every other state has its own shape. */
+export function Square({ state }: { readonly state: CellState }) {
+  return <span className={classes.square} data-state={state} aria-hidden="true" />
+}
+
+/** Row and column offset for each key. */
+const arrows: Readonly<Record<string, readonly [number, number]>> = {
+  ArrowLeft: [0, -1],
+  ArrowRight: [0, 1],
+  ArrowUp: [-1, 0],
+  ArrowDown: [1, 0],
+}
+
+/** Skips the diagonal. Returns null at the edge. */
+function findNeighbor(
+  ids: readonly string[],
+  pair: string,
+  [down, right]: readonly [number, number],
+): string | null {
+  const at = ids.findIndex((id) => pair.startsWith(`${id}>`))
+  const from = ids[at]
+  if (from === undefined) return null
+  let row = at
+  let column = ids.indexOf(pair.slice(from.length + 1))
+  do {
+    row += down
+    column += right
+  } while (row === column)
+  const [a, b] = [ids[row], ids[column]]
+  return a === undefined || b === undefined ? null : `${a}>${b}`
+}

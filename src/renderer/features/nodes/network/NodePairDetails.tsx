@@ -1,0 +1,174 @@
+// Details for one direction between two nodes: why packets are lost, the blocking rule and the fix.
+import { Button, Checkbox } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import { useState } from 'react'
+import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useConnectionId } from '../../../api/cluster.ts'
+import { errorData } from '../../../api/followStream.ts'
+import { CommandLine } from '../../../ui/CommandLine.tsx'
+import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { Panel } from '../../../ui/Panel.tsx'
+import { RelativeTime } from '../../../ui/RelativeTime.tsx'
+import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import type { Status } from '../../../ui/status.ts'
+import typography from '../../../ui/typography.module.css'
+import { useBlocked } from '../../actions/useBlocked.ts'
+import { pairOf, ports, portsBetween } from './networkMatrix.ts'
+import type { CellState, PairCell } from './ConnectivityGrid.tsx'
+import classes from './NetworkTest.module.css'
+
+const glyphs: Readonly<Record<CellState, Status>> = {
+  open: 'ok',
+  blocked: 'bad',
+  busy: 'busy',
+  waiting: 'idle',
+  unknown: 'idle',
+}
+
+export interface NodePairDetailsProps {
+  readonly cell: PairCell
+  readonly test: NetworkTest
+  readonly names: ReadonlyMap<string, string>
+}
+
+export function NodePairDetails({ cell, test, names }: NodePairDetailsProps) {
+  const broken = test.broken.filter((route) => pairOf(route) === pairOf(cell))
+  const [first] = broken
+  const port = broken.length === 1 && first !== undefined ? `, ${formatPort(first.label)}` : ''
+  return (
+    <Panel
+      title={
+        <span className={classes.title}>
+          <StatusGlyph status={glyphs[cell.state]} size={14} /> {names.get(cell.from)} to {names.get(cell.to)}
+          {port}
+        </span>
+      }
+    >
+      <div className={classes.aside}>
+        {broken.length === 0 && <Ports cell={cell} test={test} />}
+        {broken.map((route) => (
+          <BrokenRouteDetails key={route.port} route={route} names={names} />
+        ))}
+      </div>
+    </Panel>
+  )
+}
+
+/** `4789/udp` → `UDP 4789` */
+const formatPort = (label: string): string => {
+  const [port = '', proto = ''] = label.split('/')
+  return `${proto.toUpperCase()} ${port}`
+}
+
+function Ports({ cell, test }: Omit<NodePairDetailsProps, 'names'>) {
+  const indexOf = (id: string): number => test.nodes.findIndex((node) => node.id === id)
+  const tested = portsBetween(test, indexOf(cell.from), indexOf(cell.to))
+  const reason = [cell.from, cell.to]
+    .map((id) => test.nodes[indexOf(id)]?.untested ?? '')
+    .find((each) => each !== '')
+  return (
+    <>
+      {reason !== undefined && <p>{reason}</p>}
+      {reason === undefined && tested.length === 0 && <p>This direction has not been tested yet.</p>}
+      <ul className={classes.ports}>
+        {tested.map(({ port, state }) => {
+          const { label = '', purpose = '' } = ports.find((each) => each.port === port) ?? {}
+          return (
+            <li key={port}>
+              <StatusLabel status={glyphs[state]}>
+                {label} {purpose}
+              </StatusLabel>
+              <span className={typography.note}>{state === 'open' ? 'open' : 'could not be tested'}</span>
+            </li>
+          )
+        })}
+      </ul>
+    </>
+  )
+}
+
+function BrokenRouteDetails({ route, names }: { readonly route: BrokenRoute; readonly names: ReadonlyMap<string, string> }) {
+  return (
+    <section className={classes.broken} aria-label={formatPort(route.label)}>
+      <p>{route.reason}</p>
+      <p className={typography.note}>
+        Broken for <RelativeTime at={route.since} />
+        {route.tests === 1 && '. Swarmdeck will test again in a few seconds to confirm this.'}
+      </p>
+      {route.rule !== '' && (
+        <>
+          <h3>Rule on {route.place}</h3>
+          <pre className={classes.rule} tabIndex={0} aria-label="Blocking rule">
+            {route.rule}
+          </pre>
+        </>
+      )}
+      {route.remedies.map((remedy) => (
+        <OpenPortForm key={remedy.id} remedy={remedy} port={route.label} name={names.get(remedy.machineId) ?? ''} />
+      ))}
+    </section>
+  )
+}
+
+interface OpenPortFormProps {
+  readonly remedy: Remedy
+  readonly port: string
+  readonly name: string
+}
+
+function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
+  const client = useClient()
+  const connectionId = useConnectionId()
+  const blocked = useBlocked()
+  const { keep } = remedy
+  // Off by default if it would install a package.
+  const [isPersistent, setPersistent] = useState(
+    keep !== undefined && keep.length > 0 && !keep.join().includes('install'),
+  )
+  const run = useMutation({
+    mutationFn: () =>
+      client.actions.run({
+        connectionId,
+        action: { kind: 'node.openPort', node: remedy.machineId, port, lasting: isPersistent },
+      }),
+  })
+  const commands = [...remedy.commands, ...(isPersistent ? (keep ?? []) : [])]
+  return (
+    <>
+      <h3>Fix to run on {name}</h3>
+      <CommandLine label="Commands" wrap commands={commands.map(withSudo)} />
+      {keep !== undefined && keep.length > 0 && (
+        <Checkbox
+          label="Keep it open after a restart"
+          description={`Otherwise the port closes when ${name} restarts`}
+          checked={isPersistent}
+          onChange={(event) => setPersistent(event.currentTarget.checked)}
+        />
+      )}
+      {keep?.length === 0 && (
+        <p className={typography.note}>
+          The port closes again when {name} restarts, because Swarmdeck does not know how to save its firewall
+          rules.
+        </p>
+      )}
+      <div>
+        <DisabledReason reason={blocked}>
+          <Button loading={run.isPending} onClick={() => run.mutate()}>
+            {remedy.label}
+          </Button>
+        </DisabledReason>
+      </div>
+      {run.isError && <ErrorNotice error={errorData(run.error)} title="Could not start the operation." />}
+      <p className={typography.note}>Swarmdeck then tests the network again.</p>
+      <p className={typography.note}>{remedy.note}</p>
+    </>
+  )
+}
+
+/** Commands with operators or redirects need their own shell to run entirely as root. */
+const withSudo = (command: string): string =>
+  /&&|[>|;]/.test(command) ? `sudo sh -c "${command.replaceAll(/["$\\`]/g, '\\$&')}"` : `sudo ${command}`

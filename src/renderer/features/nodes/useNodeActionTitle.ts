@@ -1,0 +1,17 @@
+// A dialog title with hostnames instead of ids, shown while the preview loads or if it fails.
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { nodeOf, useClusterSnapshots } from '../../api/cluster.ts'
+import { provisionalTitle } from '../actions/actionLabels.ts'
+
+type NodeAction = Extract<ActionInput, { readonly node: string }>
+
+/** For example `Remove node3`. */
+export function useNodeActionTitle(connectionId: string, actions: readonly [NodeAction, ...NodeAction[]]): string {
+  const state = useClusterSnapshots().find(({ connection }) => connection.id === connectionId)
+  const withHostname = (action: NodeAction): NodeAction => ({
+    ...action,
+    node: (state === undefined ? null : nodeOf(state, action.node))?.hostname ?? action.node,
+  })
+  const [first, ...rest] = actions
+  return provisionalTitle([withHostname(first), ...rest.map(withHostname)])
+}

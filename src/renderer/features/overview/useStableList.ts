@@ -1,0 +1,15 @@
+// A short list that keeps its order while the pointer or the focus is in it.
+import { useStableOrder } from '../../ui/table/stableOrder.ts'
+import { useHoverOrFocus, type HoverOrFocus } from '../../ui/table/useHoverOrFocus.ts'
+
+/** The items in the order to show, and the handlers for the list's element. */
+export function useStableList<Item>(
+  source: readonly Item[],
+  idOf: (item: Item) => string,
+): { readonly items: readonly Item[]; readonly handlers: HoverOrFocus['handlers'] } {
+  const { isInUse, handlers } = useHoverOrFocus()
+  const byId = new Map(source.map((item) => [idOf(item), item]))
+  const ids = [...byId.keys()]
+  const order = useStableOrder(ids, new Set(ids), isInUse, '')
+  return { items: order.flatMap((id) => byId.get(id) ?? []), handlers }
+}

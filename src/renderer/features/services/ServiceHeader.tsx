@@ -1,0 +1,162 @@
+import { ActionIcon, Button, Menu } from '@mantine/core'
+import {
+  IconArchive,
+  IconArrowBackUp,
+  IconArrowsDiagonal,
+  IconDots,
+  IconFileExport,
+  IconPencil,
+  IconPlayerPlay,
+  IconPlugConnected,
+  IconRefresh,
+  IconTag,
+  IconTrash,
+} from '@tabler/icons-react'
+import { useNavigate } from 'react-router'
+import type { Service } from '../../../shared/model/service.ts'
+import { address } from '../../api/addresses.ts'
+import { useTasksOfService } from '../../api/cluster.ts'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
+import { Pill } from '../../ui/Pill.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { serviceStatus } from '../../ui/status.ts'
+import { usePageKeys } from '../../ui/usePageKeys.ts'
+import { openExport } from '../stacks/ExportDialog.tsx'
+import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
+import { ServiceTerminalButton } from '../terminals/TerminalButton.tsx'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { useBackUp } from '../backups/useBackUp.tsx'
+import {
+  toImageAction,
+  getRollbackDisabledReason,
+  toRemoveAction,
+  toRestartAction,
+  toRollbackAction,
+  toScaleAction,
+  getScaleDisabledReason,
+} from './serviceHelpers.ts'
+import { useServiceKeys } from './useServiceKeys.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
+
+export interface ServiceHeaderProps {
+  readonly service: Service
+  readonly connectionId: string
+}
+
+export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
+  const press = useServiceKeys()
+  usePageKeys(['l', 's', 't', 'r', 'e'], (key) => press(key, service))
+  const { status, word } = serviceStatus(service)
+  // When the current status began, if known.
+  const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)
+  return (
+    <DetailHeader
+      crumb={{ label: 'Services', to: address.services(connectionId) }}
+      title={service.name}
+      pill={<Pill status={status}>{word}</Pill>}
+      note={since === null ? undefined : <RelativeTime at={since} prefix="for" />}
+      actions={
+        <>
+          <EditButton to={address.editService(connectionId, service.name)} />
+          <ActionButton
+            action={toScaleAction(service)}
+            icon={<IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />}
+            disabledReason={getScaleDisabledReason(service)}
+          >
+            Scale
+          </ActionButton>
+          <ActionButton action={toImageAction(service)} icon={<IconTag size={15} stroke={1.6} aria-hidden />}>
+            Change image
+          </ActionButton>
+          <ActionButton action={toRestartAction(service)} icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}>
+            Restart
+          </ActionButton>
+          <ActionButton
+            action={toRollbackAction(service)}
+            icon={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
+            disabledReason={getRollbackDisabledReason(service)}
+          >
+            Roll back
+          </ActionButton>
+          <ServiceTerminalButton serviceId={service.id} />
+          <MoreActions service={service} connectionId={connectionId} />
+        </>
+      }
+    />
+  )
+}
+
+function EditButton({ to }: { readonly to: string }) {
+  const navigate = useNavigate()
+  const blocked = useBlocked()
+  return (
+    <DisabledReason reason={blocked}>
+      <Button
+        variant="default"
+        leftSection={<IconPencil size={15} stroke={1.6} aria-hidden />}
+        data-href={to}
+        onClick={() => void navigate(to)}
+      >
+        Edit
+      </Button>
+    </DisabledReason>
+  )
+}
+
+function MoreActions({ service, connectionId }: ServiceHeaderProps) {
+  const act = useActionDialog()
+  const backUp = useBackUp()
+  const scopeReason = useStacksBlock()
+  const blocked = useBlocked()
+  const tasks = useTasksOfService(service.id).filter((task) => task.phase === 'running')
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <ActionIcon aria-label={`More actions on ${service.name}`}>
+          <IconDots size={16} stroke={1.6} aria-hidden />
+        </ActionIcon>
+      </Menu.Target>
+      <Menu.Dropdown>
+        <Menu.Item
+          leftSection={<IconFileExport size={15} stroke={1.6} aria-hidden />}
+          onClick={() => openExport({ connectionId, service: service.name })}
+        >
+          Export as stack file…
+        </Menu.Item>
+        {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
+        <Menu.Item
+          disabled={blocked !== null}
+          leftSection={<IconPlayerPlay size={15} stroke={1.6} aria-hidden />}
+          onClick={() => act({ kind: 'service.exec', service: service.name, command: '' })}
+        >
+          Run a command…
+        </Menu.Item>
+        <Menu.Item
+          disabled={blocked !== null || tasks.length === 0}
+          leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}
+          onClick={() => openPortDialog({ connectionId, service, tasks })}
+        >
+          Open a port…
+        </Menu.Item>
+        <Menu.Item
+          disabled={(blocked ?? scopeReason) !== null}
+          leftSection={<IconArchive size={15} stroke={1.6} aria-hidden />}
+          onClick={() => backUp({ kind: 'services', names: [service.name] })}
+        >
+          Back up…
+        </Menu.Item>
+        <Menu.Item
+          color="red"
+          disabled={blocked !== null}
+          leftSection={<IconTrash size={15} stroke={1.6} aria-hidden />}
+          onClick={() => act(toRemoveAction(service))}
+        >
+          Remove…
+        </Menu.Item>
+      </Menu.Dropdown>
+    </Menu>
+  )
+}

@@ -1,0 +1,124 @@
+// Inspects the last failed container of a service. Suggests a higher memory limit after an out-of-memory kill,
+// or returns the output of a failed health check.
+import { useQuery } from '@tanstack/react-query'
+import { z } from 'zod'
+import type { MetricsHistory } from '../../../shared/model/metrics.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { PlacementRemedy } from '../../../shared/swarm/placementTable.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { useMetrics, type LiveMetrics } from '../../api/metrics.ts'
+import { keys, metricsQuery } from '../../api/queries.ts'
+import { formatBytes, formatList } from '../../ui/format.ts'
+
+const exitedContainer = z.object({
+  State: z.object({
+    OOMKilled: z.boolean().default(false),
+    Health: z
+      .object({ Log: z.array(z.object({ ExitCode: z.number(), Output: z.string() })).nullish() })
+      .nullish(),
+  }),
+  HostConfig: z.object({ Memory: z.number().default(0) }).default({ Memory: 0 }),
+})
+
+export interface ContainerExit {
+  /** Set if the container was killed for exceeding its memory limit. */
+  readonly memory: { readonly limit: number; readonly remedy: PlacementRemedy } | null
+  /** The last output if the container failed its health check, such as `exit 1: connection refused`. */
+  readonly healthCheck: string | null
+}
+
+/** The task object reports neither out-of-memory kills nor health check output, so this inspects the container. */
+export function useContainerExit(service: Service, tasks: readonly Task[] | null): ContainerExit {
+  const client = useClient()
+  const connectionId = useConnectionId()
+  const last = (tasks ?? [])
+    .filter(({ phase }) => phase === 'failed')
+    .toSorted((a, b) => b.since.localeCompare(a.since))[0]
+  const isUnhealthy = /unhealthy container/i.test(last?.error ?? '')
+  const isKilled = service.crashLoop !== null && last?.exitCode === 137 && !isUnhealthy
+  const container = useQuery({
+    queryKey: [...keys.connection(connectionId), 'ended', last?.id],
+    queryFn: async ({ signal }) =>
+      exitedContainer.parse(
+        await client.tasks.inspect({ connectionId, task: last?.id ?? '', of: 'container' }, { signal }),
+      ),
+    enabled: service.reason !== null && (isKilled || isUnhealthy),
+    staleTime: Infinity,
+    retry: false,
+  }).data
+  const limit = isKilled && container?.State.OOMKilled === true ? container.HostConfig.Memory : 0
+  const subject = { kind: 'service', id: service.id } as const
+  const history = useQuery({ ...metricsQuery(client, connectionId, subject, '30d'), enabled: limit > 0 })
+  const metrics = useMetrics()
+  const nodes = useClusterSelect((state) => state.nodesById)
+  const check = isUnhealthy ? container?.State.Health?.Log?.at(-1) : undefined
+  const names = new Map([...nodes].map(([id, node]) => [id, node.hostname]))
+  return {
+    healthCheck: check === undefined ? null : `exit ${check.ExitCode}: ${check.Output.trim() || 'no output'}`,
+    memory:
+      limit === 0
+        ? null
+        : {
+            limit,
+            remedy: suggestMemoryLimit(service.name, limit, history.data?.memory ?? [], getFreeMemory(metrics, names)),
+          },
+  }
+}
+
+interface NodeMemory {
+  readonly name: string
+  readonly free: number
+}
+
+/** Sorted by free memory, descending. */
+const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>): readonly NodeMemory[] =>
+  [...metrics.nodes.values()]
+    .flatMap(({ nodeId, memoryTotal, memoryUsed }) =>
+      memoryTotal === null || memoryUsed === null
+        ? []
+        : { name: names.get(nodeId) ?? nodeId, free: memoryTotal - memoryUsed },
+    )
+    .toSorted((a, b) => b.free - a.free)
+
+const MIB = 2 ** 20
+
+/** @param memory the tasks' recorded usage, which can exceed `limit` if the limit used to be higher */
+export function suggestMemoryLimit(
+  service: string,
+  limit: number,
+  memory: MetricsHistory['memory'],
+  nodes: readonly NodeMemory[],
+): PlacementRemedy {
+  const peak = memory
+    .filter(({ name }) => name !== '')
+    .flatMap(({ values }) => values)
+    .reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
+  const isKnown = peak > 1.1 * limit
+  const wanted = isKnown ? peak * 1.25 : limit * 2
+  const step = (wanted < 1024 * MIB ? 64 : 256) * MIB
+  const next = Math.ceil(wanted / step) * step
+  const fitting = nodes.filter(({ free }) => free > next).slice(0, 2)
+  const need = isKnown
+    ? `A task used up to ${formatBytes(peak)} in the last 30 days.`
+    : 'Its actual requirement is unknown, because it has not run with a higher limit.'
+  const free =
+    nodes.length === 0
+      ? ''
+      : fitting.length === 0
+        ? ' No node has that much free memory.'
+        : ` ${formatList(fitting.map((each) => `${each.name} (${formatBytes(each.free)} free)`))} ${fitting.length === 1 ? 'has' : 'have'} enough memory.`
+  return {
+    title: `Raise its memory limit to ${formatBytes(next)}`,
+    detail: `${need}${free}`,
+    button: {
+      label: 'Raise limit…',
+      does: {
+        kind: 'service.edit',
+        service,
+        changes: [{ field: 'limits.memoryBytes', from: limit, to: next }],
+      },
+    },
+  }
+}

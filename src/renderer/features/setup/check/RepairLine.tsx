@@ -1,0 +1,50 @@
+// A checkbox for a fix that runs before the server joins, with its commands.
+import { Checkbox } from '@mantine/core'
+import type { Repair } from '../../../../shared/model/setup.ts'
+import { useSetup } from '../setupContext.ts'
+import { CommandDisclosure } from '../CommandDisclosure.tsx'
+import { isChosen } from './machineState.ts'
+import classes from '../Setup.module.css'
+import typography from '../../../ui/typography.module.css'
+
+export function RepairLine({ repair }: { readonly repair: Repair }) {
+  const { setup, names, change } = useSetup()
+  const { id, label, commands, finding, note, needed } = repair
+  const chosen = isChosen(setup, repair)
+  // A blocked port is reported on the sending server, but may be fixed on the receiving one.
+  const isOwn = setup.checks.some(
+    (check) => check.machineId === repair.machineId && check.findings.some(({ text }) => text === finding),
+  )
+  const name = names.get(repair.machineId) ?? ''
+  return (
+    <div className={classes.repair}>
+      <CommandDisclosure commands={commands} note={note} subject={`${label}, ${name}`}>
+        <Checkbox
+          classNames={{ label: classes.repairLabel ?? '' }}
+          label={
+            <>
+              <b>{label}</b>{' '}
+              <span className={typography.note}>
+                {isOwn ? lowercaseFirstWord(finding) : 'needed by the other servers'}
+              </span>
+            </>
+          }
+          checked={chosen}
+          onChange={(event) => {
+            const isOn = event.currentTarget.checked
+            change(({ choices }) => ({ repairs: { ...choices.repairs, [id]: isOn } }))
+          }}
+        />
+      </CommandDisclosure>
+      {needed && !chosen && (
+        <p className={classes.requiredWarning}>
+          {name} cannot join without this fix. Select it, or apply it yourself and check again.
+        </p>
+      )}
+    </div>
+  )
+}
+
+/** Lowercases only common words, so that names such as `Docker` and `MTU` keep their capitals. */
+const lowercaseFirstWord = (text: string): string =>
+  /^(The|Its|It|No|A|An) /.test(text) ? text.charAt(0).toLowerCase() + text.slice(1) : text

@@ -1,0 +1,83 @@
+// Suggests servers from ~/.ssh/config, SSH Docker contexts and the local Docker socket.
+import { Checkbox, TextInput } from '@mantine/core'
+import { IconSearch } from '@tabler/icons-react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import type { DiscoveredEndpoint } from '../../../../shared/model/connection.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { errorData } from '../../../api/followStream.ts'
+import { discoveredEndpointsQuery } from '../../../api/queries.ts'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { Panel } from '../../../ui/Panel.tsx'
+import { groupDiscoveredHosts } from '../../welcome/groupDiscoveredHosts.ts'
+import { machineKey } from '../machineNames.ts'
+import { useSetup } from '../setupContext.ts'
+import { addDiscoveredHosts, routeForEndpoint, withoutMachine } from './addMachines.ts'
+import classes from '../Setup.module.css'
+
+/** Longer lists get a filter field. */
+const FILTER_THRESHOLD = 8
+
+export function DiscoveredMachines() {
+  const { setup, change } = useSetup()
+  const found = useQuery(discoveredEndpointsQuery(useClient()))
+  const [filter, setFilter] = useState('')
+  const hosts = (found.data ?? []).filter((each) => routeForEndpoint(each.endpoint) !== null)
+  const { machines, shared } = setup.choices
+  const taken = new Map(machines.map((each) => [machineKey(each, shared), each.id]))
+  const idOf = (host: DiscoveredEndpoint): string | undefined => {
+    const route = routeForEndpoint(host.endpoint)
+    return route === null ? undefined : taken.get(machineKey({ id: 'found', way: route }, shared))
+  }
+  return (
+    <Panel title="Found on this computer" count={hosts.length === 0 ? undefined : hosts.length}>
+      {found.isPending && <LoadingRows label="Looking for SSH hosts and Docker contexts" />}
+      {found.isError && (
+        <ErrorNotice
+          error={errorData(found.error)}
+          title="This computer could not be searched."
+          onRetry={() => void found.refetch()}
+        />
+      )}
+      {found.isSuccess && hosts.length === 0 && (
+        <p className={classes.explanation}>
+          No hosts in ~/.ssh/config, SSH Docker contexts or local Docker installation were found.
+        </p>
+      )}
+      {hosts.length > FILTER_THRESHOLD && (
+        <TextInput
+          aria-label="Filter servers"
+          placeholder="Filter"
+          leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
+          value={filter}
+          onChange={(event) => setFilter(event.currentTarget.value)}
+        />
+      )}
+      <div className={classes.discovered}>
+        {groupDiscoveredHosts(hosts, filter).map((group) => (
+          <section key={group.source}>
+            <h3>{group.title}</h3>
+            {group.hosts.map((host) => {
+              const id = idOf(host)
+              return (
+                <Checkbox
+                  key={`${host.name} ${host.address}`}
+                  label={host.name}
+                  description={host.address}
+                  checked={id !== undefined}
+                  disabled={id !== undefined && setup.inside.includes(id)}
+                  onChange={() =>
+                    change(({ choices }) =>
+                      id === undefined ? addDiscoveredHosts(choices, [host]).choices : withoutMachine(choices, id),
+                    )
+                  }
+                />
+              )
+            })}
+          </section>
+        ))}
+      </div>
+    </Panel>
+  )
+}

@@ -1,0 +1,26 @@
+// The icon for a plan item's change: create, update, replace, remove or leave unchanged.
+import { IconArrowsExchange, IconEqual, IconMinus, IconPencil, IconPlus } from '@tabler/icons-react'
+import type { PlanItem } from '../../../../shared/model/stack.ts'
+import { getVerbLabel } from './planLabels.ts'
+import classes from './Plan.module.css'
+
+const icons = {
+  create: IconPlus,
+  update: IconPencil,
+  replace: IconArrowsExchange,
+  leave: IconEqual,
+  remove: IconMinus,
+} as const
+
+export function PlanChangeIcon({ verb, label }: { readonly verb: PlanItem['verb']; readonly label?: string }) {
+  const Icon = icons[verb]
+  return (
+    <span
+      className={classes.verb}
+      data-status={getVerbLabel(verb).status}
+      {...(label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label })}
+    >
+      <Icon size={12} stroke={2} aria-hidden />
+    </span>
+  )
+}

@@ -1,0 +1,32 @@
+// Secrets and configs are immutable. This button renames a changed one in the files, so that the next deploy
+// creates it under the new name.
+import { Button } from '@mantine/core'
+import { useMemo } from 'react'
+import { renameFileObject } from '../../../../shared/compose/renameFileObject.ts'
+import type { NewObjectName, StackSource } from '../../../../shared/model/stack.ts'
+
+export interface EditableFiles {
+  readonly source: StackSource
+  readonly onChange: (source: StackSource) => void
+}
+
+export interface RenameInFileButtonProps {
+  readonly files: EditableFiles
+  readonly newName: NewObjectName
+}
+
+/** Renders nothing if the file cannot be edited safely. The accompanying hint explains the manual fix. */
+export function RenameInFileButton({ files: { source, onChange }, newName }: RenameInFileButtonProps) {
+  const renamed = useMemo(() => renameFileObject(source, newName), [source, newName])
+  if (renamed === null) return null
+  return (
+    <Button
+      variant="default"
+      size="xs"
+      aria-label={`Rename in file: ${newName.name}`}
+      onClick={() => onChange(renamed)}
+    >
+      Rename in file
+    </Button>
+  )
+}

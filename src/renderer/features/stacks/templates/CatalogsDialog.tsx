@@ -1,0 +1,143 @@
+// Lists template catalogs and their unusable entries, and adds new catalogs by Git URL.
+import { ActionIcon, Button, Tooltip } from '@mantine/core'
+import { IconRefresh, IconTrash } from '@tabler/icons-react'
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import type { Catalog } from '../../../../shared/model/template.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { keys, templatesQuery } from '../../../api/queries.ts'
+import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import { validIf } from '../../../ui/form/validation.ts'
+import { formatPlural } from '../../../ui/format.ts'
+import { GitFields } from '../../../ui/GitFields.tsx'
+import { openDialog } from '../../../ui/openDialog.tsx'
+import { RelativeTime } from '../../../ui/RelativeTime.tsx'
+import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
+import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
+import { notifyError } from '../../connections/notifyError.ts'
+import classes from './Templates.module.css'
+
+/** Returns the last two segments of the URL, such as `Dokploy/templates`. */
+export const getCatalogName = (url: string): string =>
+  url
+    .replace(/\/+$|\.git$/g, '')
+    .split(/[/:]/)
+    .slice(-2)
+    .join('/')
+
+export const openCatalogs = (): void => openDialog('Template catalogs', () => <CatalogsDialog />, 560)
+
+const emptyLocation = { url: '', ref: '', path: '' }
+
+function CatalogsDialog() {
+  const client = useClient()
+  const cache = useQueryClient()
+  const blocked = useGlobalRoleBlock()
+  const { data } = useQuery(templatesQuery(client))
+  const form = useFormState({
+    initial: emptyLocation,
+    validate: (location) => validIf(location.url.trim() !== '' && blocked === null, location),
+  })
+  const add = async (location: typeof emptyLocation) => {
+    await client.templates.addCatalogue(location)
+    form.set(emptyLocation)
+    await cache.invalidateQueries({ queryKey: keys.templates })
+  }
+  const catalogs = data?.catalogues ?? []
+  const error = form.failure
+  return (
+    <div className={classes.catalogues}>
+      {catalogs.length > 0 && (
+        <ul aria-label="Catalogs">
+          {catalogs.map((each) => (
+            <CatalogRow key={each.url} catalog={each} blocked={blocked} />
+          ))}
+        </ul>
+      )}
+      <form noValidate aria-label="Add a catalog" onSubmit={form.onSubmit(add)}>
+        <p>
+          A catalog is a Git repository of templates in Dokploy format (one folder per app) or Portainer
+          format (templates.json). Its authors control what the templates run, so review the plan before you
+          deploy.
+        </p>
+        <GitFields value={form.values} onChange={form.set} />
+        {error !== null && <ErrorNotice error={error} />}
+        {error?.code === 'git.loginNeeded' && (
+          <RepositoryLogin url={form.values.url} onSaved={() => form.submit(add)} />
+        )}
+        <div className={classes.end}>
+          <DisabledReason
+            reason={blocked ?? (form.values.url.trim() === '' ? 'Enter the repository URL' : null)}
+          >
+            <Button type="submit" loading={form.isPending}>
+              Add catalog
+            </Button>
+          </DisabledReason>
+        </div>
+      </form>
+    </div>
+  )
+}
+
+interface CatalogRowProps {
+  readonly catalog: Catalog
+  readonly blocked: string | null
+}
+
+function CatalogRow({ catalog, blocked }: CatalogRowProps) {
+  const { url, templates, leftOut, readAt, error } = catalog
+  const client = useClient()
+  const cache = useQueryClient()
+  const mutationCallbacks = {
+    onError: notifyError,
+    onSettled: () => cache.invalidateQueries({ queryKey: keys.templates }),
+  }
+  const refresh = useMutation({ mutationFn: () => client.templates.refreshCatalogue({ url }), ...mutationCallbacks })
+  const remove = useMutation({ mutationFn: () => client.templates.removeCatalogue({ url }), ...mutationCallbacks })
+  return (
+    <li>
+      <div className={classes.catalogue}>
+        <div>
+          <b title={url}>{getCatalogName(url)}</b>
+          <span>
+            {formatPlural(templates, 'template')}, fetched <RelativeTime at={readAt} suffix="ago" />
+          </span>
+        </div>
+        <Tooltip label={blocked ?? 'Check for updates'}>
+          <ActionIcon
+            aria-label={`Check ${getCatalogName(url)} for updates`}
+            loading={refresh.isPending}
+            disabled={blocked !== null}
+            onClick={() => refresh.mutate()}
+          >
+            <IconRefresh size={15} stroke={1.6} aria-hidden />
+          </ActionIcon>
+        </Tooltip>
+        <Tooltip label={blocked ?? 'Remove the catalog. Stacks created from it are not affected.'}>
+          <ActionIcon
+            aria-label={`Remove ${getCatalogName(url)}`}
+            loading={remove.isPending}
+            disabled={blocked !== null}
+            onClick={() => remove.mutate()}
+          >
+            <IconTrash size={15} stroke={1.6} aria-hidden />
+          </ActionIcon>
+        </Tooltip>
+      </div>
+      {error !== null && <p data-bad>The catalog could not be refreshed: {error}</p>}
+      {leftOut.length > 0 && (
+        <details>
+          <summary>{formatPlural(leftOut.length, 'entry', 'entries')} cannot be used</summary>
+          <ul>
+            {leftOut.map(({ id, reason }) => (
+              <li key={id}>
+                <b>{id}</b> {reason}
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+    </li>
+  )
+}

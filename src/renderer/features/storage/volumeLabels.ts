@@ -1,0 +1,102 @@
+// Status and labels for volumes.
+import { isNearlyFull } from '../../../shared/model/share.ts'
+import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { formatBytes, formatList } from '../../ui/format.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
+
+export function volumeStatus(volume: Volume): LabeledStatus {
+  const { failures, differs, drifted, on, services, space, shareProblem } = volume
+  if (shareProblem !== undefined) return { status: 'bad', word: 'No response' }
+  if (failures.length > 0) return { status: 'bad', word: 'Mount fails' }
+  if (space !== undefined && isNearlyFull(space)) return { status: 'warn', word: 'Low space' }
+  if (differs.length > 0) return { status: 'warn', word: 'Differs' }
+  if (drifted.length > 0) return { status: 'warn', word: 'Drifted' }
+  if (on.some(({ users }) => users.some(({ running }) => running))) return { status: 'ok', word: 'In use' }
+  if (services.length > 0) return { status: 'idle', word: on.length === 0 ? 'Not seen' : 'Mounted' }
+  return { status: 'idle', word: 'Unused' }
+}
+
+/** Shown on the second line of a volume's row. Null if the volume is healthy. */
+export function describeVolumeProblem(volume: Volume): string | null {
+  const { failures, differs, drifted, space, shareProblem } = volume
+  if (shareProblem !== undefined) return `The share is not responding: ${shareProblem}`
+  const [first] = failures
+  if (first !== undefined) {
+    const on = first.hostname === null ? '' : ` on ${first.hostname}`
+    return `${first.service}${on}: ${first.plain}`
+  }
+  if (space !== undefined && isNearlyFull(space)) return `The share has ${freeSpaceLabel(volume)}`
+  if (differs.length > 0) return capitalize(`${formatDifferences(differs)} between its nodes`)
+  if (drifted.length > 0) {
+    const other = drifted.every((key) => key === 'password') ? 'a different password' : 'different options'
+    return `A service specifies ${other} than the volume was created with`
+  }
+  return null
+}
+
+const kindLabels: Readonly<Record<string, string>> = {
+  nfs: 'NFS',
+  cifs: 'CIFS',
+  local: 'Local',
+  tmpfs: 'Memory',
+  bind: 'Folder',
+}
+export const formatVolumeKind = (kind: string): string => kindLabels[kind] ?? kind
+
+const optionLabels: Readonly<Record<string, string>> = {
+  o: 'the mount options',
+  device: 'the device',
+  type: 'the type',
+  driver: 'the driver',
+  password: 'the password',
+}
+/** For example, `the mount options and the device differ`. */
+export const formatDifferences = (differs: readonly string[]): string => {
+  const isOne = differs.length === 1 && differs[0] !== 'o'
+  return `${formatList(differs.map((key) => optionLabels[key] ?? key))} ${isOne ? 'differs' : 'differ'}`
+}
+
+/** For example, `10.0.0.5:/srv/data`. Null for a plain local volume. */
+export function sourceOf({ on, services }: Volume): string | null {
+  const options = on[0]?.options ?? services[0]?.options ?? {}
+  return shareAddress(options) ?? mountOption(options, 'addr')
+}
+
+/** Returns the distinct data locations. A share counts once, however many nodes mount it. */
+export const getDataLocations = (
+  on: ReadonlyArray<Pick<NodeVolume, 'nodeId' | 'driver' | 'options'>>,
+): string[] => [
+  ...new Set(
+    on.map(({ nodeId, driver, options }) => {
+      const kind = volumeKind(driver, options)
+      return ['nfs', 'cifs'].includes(kind) ? `${kind} ${shareAddress(options) ?? nodeId}` : nodeId
+    }),
+  ),
+]
+
+/** For example, `12 GiB of 2 TiB free`. Null unless it is a mounted share. */
+export const freeSpaceLabel = ({ space }: Volume): string | null =>
+  space === undefined
+    ? null
+    : `${formatBytes(space.freeBytes ?? 0)} of ${formatBytes(space.totalBytes ?? 0)} free`
+
+/** The total across the nodes that reported a size, or null if none did. */
+export function formatVolumeSize({ on }: Volume): string | null {
+  const known = on.flatMap(({ sizeBytes }) => sizeBytes ?? [])
+  if (known.length === 0) return null
+  return formatBytes(known.reduce((sum, each) => sum + each, 0))
+}
+export const sizeBytes = ({ on }: Volume): number | null => {
+  const known = on.flatMap(({ sizeBytes: size }) => size ?? [])
+  return known.length === 0 ? null : known.reduce((sum, each) => sum + each, 0)
+}
+
+/** Lists services first, then standalone containers. */
+export const formatVolumeUsers = ({ services, on }: Volume): string => {
+  const others = new Set(
+    on.flatMap(({ users }) => users.flatMap(({ service, name }) => (service === null ? [name] : []))),
+  )
+  return [...new Set(services.map(({ name }) => name)), ...others].join(', ')
+}

@@ -1,0 +1,85 @@
+// The banner for a terminal whose shell has exited or whose node is not responding. The output stays readable.
+import { Button } from '@mantine/core'
+import { IconRefresh, IconTerminal2 } from '@tabler/icons-react'
+import { Link } from 'react-router'
+import type { Terminal } from '../../../shared/model/terminal.ts'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { formatClock } from '../../ui/format.ts'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+import { changeDock } from './dock.ts'
+import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
+import { terminalStatus } from './terminalStatus.ts'
+import { useOpenTerminal } from './useTerminals.ts'
+import classes from './Terminals.module.css'
+
+export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
+  const client = useClient()
+  const open = useOpenTerminal()
+  const { id, connectionId, state, node, nodeId, target } = terminal
+  if (state.state === 'running' && state.silentSince !== undefined)
+    return (
+      <div className={classes.end} role="status">
+        <StatusGlyph status={terminalStatus(terminal)} size={14} />
+        <span className={classes.why}>
+          <b>
+            {node} has not responded since {formatClock(state.silentSince)}.
+          </b>{' '}
+          Your commands keep running, and your input will be sent once {node} responds.
+        </span>
+      </div>
+    )
+  if (state.state === 'running' || state.state === 'starting') return null
+  const isLost = state.state === 'failed' && state.error.code === 'link.lost'
+  const isShellMissing = state.state === 'failed' && state.error.code === 'terminal.noShell'
+  const isNodeDisconnected = state.state === 'failed' && /^(?:ssh|nodeLink)\./.test(state.error.code)
+  const restart = () => {
+    startBufferingKeys()
+    client.terminals
+      .restart({ id })
+      .then(() => changeDock({ focus: id }))
+      .catch((error: unknown) => {
+        takeBufferedKeys()
+        notifyError(error)
+      })
+  }
+  return (
+    <div className={classes.end} role="status">
+      <StatusGlyph status={terminalStatus(terminal)} size={14} />
+      <span className={classes.why}>
+        {state.state === 'failed' ? (
+          <>
+            <b>{state.error.message}</b> {state.error.hint}
+          </>
+        ) : (
+          <b>{state.code === null ? 'The shell exited.' : `The shell exited with code ${state.code}.`}</b>
+        )}
+      </span>
+      {isNodeDisconnected && (
+        <Button size="xs" component={Link} to={address.node(connectionId, nodeId, 'machine')}>
+          Connect {node}…
+        </Button>
+      )}
+      {isShellMissing && target.kind === 'task' ? (
+        <Button
+          size="xs"
+          variant="default"
+          leftSection={<IconTerminal2 size={14} stroke={1.6} aria-hidden />}
+          onClick={() => open(connectionId, { kind: 'node', id: nodeId })}
+        >
+          Open a shell on {node}
+        </Button>
+      ) : (
+        <Button
+          size="xs"
+          variant="default"
+          leftSection={<IconRefresh size={14} stroke={1.6} aria-hidden />}
+          onClick={restart}
+        >
+          {isLost ? 'Open a new shell' : 'Start again'}
+        </Button>
+      )}
+    </div>
+  )
+}

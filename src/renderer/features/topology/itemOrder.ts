@@ -1,0 +1,78 @@
+// The order of items in the map's columns. While the map is open, new items are appended and removed items
+// leave a placeholder, so that nothing shifts.
+import { memoize } from '../../../shared/util/memoize.ts'
+import type { Topology } from './topology.ts'
+
+export interface Slot {
+  readonly id: string
+  readonly name: string
+}
+export interface StackSlots {
+  readonly stack: string
+  readonly services: readonly Slot[]
+}
+
+export interface ItemOrder {
+  readonly networks: readonly Slot[]
+  readonly stacks: readonly StackSlots[]
+  readonly nodes: readonly Slot[]
+  /** Row heights are based on these counts, so they do not change as items are added. */
+  readonly initialCounts: {
+    readonly networks: number
+    readonly services: number
+    readonly stacks: number
+    readonly nodes: number
+  }
+}
+
+const stacksOf = (services: Topology['services']): readonly StackSlots[] =>
+  [...Map.groupBy(services, ({ stack }) => stack)].map(([stack, all]) => ({
+    stack,
+    services: all.map(({ service }) => ({ id: service.id, name: service.name })),
+  }))
+
+export const createItemOrder = memoize(({ networks, services, nodes }: Topology): ItemOrder => {
+  const stacks = stacksOf(services)
+  return {
+    networks: networks.map(({ id, name }) => ({ id, name })),
+    stacks,
+    nodes: nodes.map(({ id, hostname }) => ({ id, name: hostname })),
+    initialCounts: {
+      networks: networks.length,
+      services: services.length,
+      stacks: stacks.length,
+      nodes: nodes.length,
+    },
+  }
+})
+
+/** Appends new items. Returns the same object if there are none. */
+export function extendItemOrder(before: ItemOrder, topology: Topology): ItemOrder {
+  const join = (kept: readonly Slot[], current: readonly Slot[]): readonly Slot[] => {
+    const known = new Set(kept.map(({ id }) => id))
+    const added = current.filter(({ id }) => !known.has(id))
+    return added.length === 0 ? kept : [...kept, ...added]
+  }
+  const current = createItemOrder(topology)
+  if (current === before) return before
+  const networks = join(before.networks, current.networks)
+  const nodes = join(before.nodes, current.nodes)
+  const known = new Set(before.stacks.flatMap(({ services }) => services.map(({ id }) => id)))
+  const added = stacksOf(topology.services.filter(({ service }) => !known.has(service.id)))
+  if (networks === before.networks && nodes === before.nodes && added.length === 0) return before
+  return { ...before, networks, nodes, stacks: [...before.stacks, ...added] }
+}
+
+/** Whether items were added or removed since the order was created. */
+export function isOutOfOrder(order: ItemOrder, { networks, services, nodes }: Topology): boolean {
+  const { initialCounts } = order
+  const kept = order.stacks.reduce((sum, each) => sum + each.services.length, 0)
+  return (
+    order.networks.length !== initialCounts.networks ||
+    order.nodes.length !== initialCounts.nodes ||
+    kept !== initialCounts.services ||
+    networks.length !== initialCounts.networks ||
+    nodes.length !== initialCounts.nodes ||
+    services.length !== initialCounts.services
+  )
+}

@@ -1,0 +1,100 @@
+// The static definition of an action kind: its schema, its labels and the equivalent docker commands.
+import { z } from 'zod'
+import type { Role } from '../access/access.ts'
+import type { SwarmNode } from '../model/node.ts'
+import type { Service } from '../model/service.ts'
+import type { StackResources } from '../access/stackScope.ts'
+
+/** The kind of object that an action targets. It determines which page to link to. */
+export const targetKind = z.enum([
+  'service',
+  'node',
+  'cluster',
+  'stack',
+  'secret',
+  'config',
+  'network',
+  'volume',
+  'image',
+  'project',
+])
+export type TargetKind = z.infer<typeof targetKind>
+
+export interface ActionLabels {
+  /** For example, `Scaling web to 5`. */
+  readonly title: string
+  /** For the audit log, such as `scale to 5 replicas`. */
+  readonly clause: string
+  readonly target: { readonly kind: TargetKind; readonly id: string | null; readonly name: string }
+}
+
+export interface OfferContext {
+  /** A number typed in the command palette, as in `scale web to 5`. */
+  readonly number: number | null
+  readonly managers: number
+  readonly connectedNode: string | null
+}
+
+interface OfferOn<Kind extends string, Target, Input> {
+  readonly on: Kind
+  /** The text before the object's name, such as `Scale`. For the cluster, this is the entire label. */
+  readonly label: string
+  /** Additional search terms. */
+  readonly keywords?: string
+  /** Returns null if the action does not currently apply to this object. */
+  readonly toAction: (target: Target, context: OfferContext) => Input | null
+}
+/** How the command palette offers an action. */
+export type Offer<Input> =
+  OfferOn<'service', Service, Input> | OfferOn<'node', SwarmNode, Input> | OfferOn<'cluster', null, Input>
+
+export interface ActionDescription<Parsed, Input = Parsed> {
+  readonly offers?: readonly Offer<Input>[]
+  /** Whether an automation rule may run the action repeatedly. */
+  readonly repeats?: boolean
+  /** A rule may store it with its secrets. Viewers get the rule `withoutSecrets`. */
+  readonly storesSecretsInRule?: boolean
+  /** The minimum role. Default: operator. */
+  readonly role?: Role
+  /** Whether the action touches resources shared by all clusters. If so, cluster-scoped tokens are denied. */
+  readonly isShared?: boolean
+  /** Every resource that the action changes. If omitted or null, stack-scoped tokens are denied. */
+  resources?(request: Input): StackResources
+  /** The button text before the target's name, such as `Change image of`. */
+  verb(request: Input): string
+  /** Expects IDs to be resolved to names already. The result must not contain secrets. */
+  labels(request: Parsed): ActionLabels
+  /** Commands to paste into a POSIX shell. Secrets are masked or read from stdin. */
+  commands(request: Parsed): string[]
+  /** Masks passwords, keys, tokens and secret contents for display. */
+  withoutSecrets(request: Parsed): Parsed
+  /** Masks everything that must not be stored in the audit log. */
+  forAudit(request: Parsed): Parsed
+}
+
+type AnyAction = z.ZodObject<{ kind: z.ZodLiteral<string> }>
+type DescriptionOf<Schema extends AnyAction> = ActionDescription<z.infer<Schema>, z.input<Schema>>
+
+/** Defines an action kind. Its preview and execution are in `features/operations/registry.ts`. */
+export function describeAction<Schema extends AnyAction>(
+  schema: Schema,
+  description: NoInfer<Pick<DescriptionOf<Schema>, 'verb' | 'labels' | 'commands'> & Partial<DescriptionOf<Schema>>>,
+): { readonly schema: Schema } & DescriptionOf<Schema> {
+  const withoutSecrets = (request: z.infer<Schema>) => description.withoutSecrets?.(request) ?? request
+  return { schema, forAudit: withoutSecrets, ...description, withoutSecrets }
+}
+
+/** The ID or name of a service, node or other object. */
+export const reference = z.string().trim().min(1).max(256)
+
+/** Confirms that a service may be separated from its data. Without it, such an action is refused with `data.atRisk`. */
+export const acceptDataLoss = z.boolean().optional()
+
+/** Builds the labels for an action with a single target. */
+export const labelsFor =
+  (kind: TargetKind) =>
+  (name: string, title: string, clause: string): ActionLabels => ({
+    title,
+    clause,
+    target: { kind, id: null, name },
+  })

@@ -1,0 +1,53 @@
+import { describe, expect, it } from 'vitest'
+import type { StackSource } from '../model/stack.ts'
+import { renameFileObject } from './renameFileObject.ts'
+
+const sourceOf = (text: string): StackSource => ({
+  files: [{ path: 'docker-compose.yml', text, encoding: 'utf8' }],
+  compose: ['docker-compose.yml'],
+  env: {},
+  profiles: [],
+})
+const motd = { kind: 'config', key: 'motd', name: 'shop_motd_v2' } as const
+const renamed = (text: string): string | undefined => renameFileObject(sourceOf(text), motd)?.files[0]?.text
+
+describe('a new name in the file', () => {
+  it.each([
+    [
+      'before the other keys, with the same indentation',
+      'configs:\n    # greets\n    motd:\n        file: ./motd.txt # short\nsecrets: {}\n',
+      'configs:\n    # greets\n    motd:\n        name: shop_motd_v2\n        file: ./motd.txt # short\nsecrets: {}\n',
+    ],
+    [
+      'inline in a flow mapping',
+      'configs: { motd: { file: ./motd.txt }, other: { file: x } }\n',
+      'configs: { motd: { name: shop_motd_v2, file: ./motd.txt }, other: { file: x } }\n',
+    ],
+    [
+      'in place of the existing name',
+      'configs:\n  motd:\n    file: ./motd.txt\n    name: "shop_motd" # ours\n',
+      'configs:\n  motd:\n    file: ./motd.txt\n    name: shop_motd_v2 # ours\n',
+    ],
+    [
+      'with Windows line endings',
+      'configs:\r\n  motd:\r\n    file: x\r\n',
+      'configs:\r\n  motd:\r\n    name: shop_motd_v2\r\n    file: x\r\n',
+    ],
+  ])('is written %s', (_, text, after) => {
+    expect(renamed(text)).toBe(after)
+  })
+
+  it('is written to the last merged file that declares the object', () => {
+    const text = 'configs:\n  motd: { file: x }\n'
+    const files = ['a.yml', 'b.yml', 'c.yml'].map((path) => ({ path, text, encoding: 'utf8' as const }))
+    const source: StackSource = { files, compose: ['a.yml', 'b.yml'], env: {}, profiles: [] }
+    const texts = renameFileObject(source, motd)?.files.map((file) => file.text.includes('shop_motd_v2'))
+    expect(texts).toEqual([false, true, false])
+  })
+
+  it('is not written if the name uses a variable or the version does not support name', () => {
+    expect(renamed('configs:\n  motd:\n    name: motd-${VERSION}\n    file: x\n')).toBeUndefined()
+    expect(renamed('version: "3.3"\nconfigs:\n  motd:\n    file: x\n')).toBeUndefined()
+    expect(renamed('services: {}\n')).toBeUndefined()
+  })
+})

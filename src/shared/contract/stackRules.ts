@@ -1,0 +1,50 @@
+// Common access rules for stack-scoped tokens (`Rules.stacks`).
+import type { SwarmObject } from '../model/swarmObject.ts'
+import { isIn, canUseResource, ownersByBase, toStackResources, type OwnStacks, type StackResource } from '../access/stackScope.ts'
+
+interface OnConnection {
+  readonly connectionId: string
+}
+
+/** The method neither reveals nor changes any stack. */
+export const stackIndependent = { about: () => [] }
+
+/** The handler itself responds from a cluster state that contains only the caller's stacks. */
+export const scopedByHandler = { about: () => [] }
+
+/** The method targets the object in the input field that is named after its kind, such as `service`. */
+export const scopedByField = <Kind extends StackResource['kind']>(kind: Kind) => ({
+  about: (input: Readonly<Record<Kind, string>>) => toStackResources(kind, input[kind]),
+})
+
+/** The method targets the object in the `id` field. */
+export const scopedById = (kind: StackResource['kind']) => ({
+  about: ({ id }: { readonly id: string }) => toStackResources(kind, id),
+})
+
+/** The response is a list of items with a `stack` field. */
+export const filterByStack = {
+  show: <T extends { readonly stack: string | null }>(all: T[], scope: OwnStacks): T[] =>
+    all.filter((each) => isIn(scope, each)),
+}
+
+/** Hides other stacks' services in a secret or config. */
+export const filterObjectUsers = (
+  object: SwarmObject,
+  scope: OwnStacks,
+  { connectionId }: OnConnection,
+): SwarmObject => ({
+  ...object,
+  users: object.users.filter((user) => isIn(scope, user)),
+  rollbacks: object.rollbacks.filter((name) => scope.has(connectionId, toStackResources('service', name))),
+})
+
+/** Keeps only the secrets or configs that the token's stacks created or use. */
+export const filterObjects = {
+  show: (all: SwarmObject[], scope: OwnStacks, input: OnConnection): SwarmObject[] => {
+    const owners = ownersByBase(all)
+    return all
+      .filter(({ base }) => canUseResource(scope, owners.get(base) ?? [], 'see'))
+      .map((each) => filterObjectUsers(each, scope, input))
+  },
+}

@@ -1,0 +1,66 @@
+// Strips every response and stream item to the fields in the contract, so that secrets and internal data
+// cannot leak. This includes lossless streams.
+import { z } from 'zod'
+import type { Method } from '../contract/define.ts'
+import { AppError } from '../errors.ts'
+import { listOf } from '../util/json.ts'
+import { fastParse } from '../util/fastParse.ts'
+import { pause } from '../util/pause.ts'
+
+interface NamedMethod {
+  readonly name: string
+  readonly method: Method
+}
+
+/** @throws AppError `internal` if the response does not match the contract */
+export function stripResponse({ name, method }: NamedMethod, response: unknown): unknown {
+  const parsed = fastParse(method.output, response)
+  if (parsed.success) return parsed.data
+  throw new AppError('internal', `The response from ${name} does not match the contract.`, {
+    cause: new Error(z.prettifyError(parsed.error)),
+  })
+}
+
+/** A batch takes about 20 ms. */
+const BATCH_SIZE = 2_000
+/** For each method, the items of frozen lists that had nothing to strip. */
+const cleanItems = new WeakMap<Method, WeakSet<object>>()
+
+/** Yields to the event loop between batches of a long list. A frozen list signals that its items never change. */
+export async function stripResponseInBatches(
+  named: NamedMethod,
+  response: unknown,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const { method } = named
+  if (!(method.output instanceof z.ZodArray) || !Array.isArray(response)) return stripResponse(named, response)
+  const known = Object.isFrozen(response) ? (cleanItems.get(method) ?? new WeakSet()) : null
+  if (known !== null) cleanItems.set(method, known)
+  const list = [...listOf(response)]
+  const pending = list.flatMap((item, position) => (isObject(item) && known?.has(item) === true ? [] : position))
+  for (let from = 0; from < pending.length; from += BATCH_SIZE) {
+    if (from > 0) await pause(0, signal)
+    const positions = pending.slice(from, from + BATCH_SIZE)
+    const copies = listOf(
+      stripResponse(
+        named,
+        positions.map((position) => list[position]),
+      ),
+    )
+    for (const [index, position] of positions.entries()) {
+      const item = list[position]
+      if (known !== null && isObject(item) && isDeepEqual(copies[index], item)) known.add(item)
+      else list[position] = copies[index]
+    }
+  }
+  return list
+}
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null
+
+function isDeepEqual(copy: unknown, value: unknown): boolean {
+  if (!isObject(copy) || !isObject(value)) return copy === value
+  const keys = Object.keys(value)
+  return keys.length === Object.keys(copy).length && keys.every((key) => isDeepEqual(copy[key], value[key]))
+}

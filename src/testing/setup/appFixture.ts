@@ -1,0 +1,290 @@
+// Runs the setup feature with fake servers and a real database. It can simulate a crash at any write.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { onTestFinished } from 'vitest'
+import type { Operation, OperationStep } from '../../shared/model/operation.ts'
+import type { Setup, SetupChoices } from '../../shared/model/setup.ts'
+import { actionRegistry } from '../actions/runAction.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { localDeps } from '../docker/hostFixture.ts'
+import { fakeNodeLinks } from '../docker/fakeNodeLinks.ts'
+import { Clusters } from '../../main/core/state/clusters.ts'
+import { FakeMachines } from '../engine/fakeMachines.ts'
+import type { FakeNode } from '../engine/machinesApi.ts'
+import { eventually } from '../lab/eventually.ts'
+import { initSwarm, joinSwarm, readJoinToken } from '../../main/core/docker/membership.ts'
+import { Operations } from '../../main/features/operations/operations.ts'
+import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
+import { createOperationJournal } from '../../main/features/operations/operationJournal.ts'
+import { openStore, type Store } from '../../main/core/store/store.ts'
+import type { Probes } from '../../main/features/setup/probe/probes.ts'
+import { fakeProbes, healthyFacts } from './probesFixture.ts'
+import { setupTable } from '../../main/features/setup/setupTable.ts'
+import type { SetupDeps } from '../../main/features/setup/setupDeps.ts'
+import { Setups } from '../../main/features/setup/setups.ts'
+
+export const caller = { via: 'desktop', user: 'ana' } as const
+
+/** Crashes just before or after the nth setup write from now. */
+export interface CrashPoint {
+  readonly at: number
+  readonly when: 'before' | 'after'
+}
+
+/** An app instance that runs setups on fake or real servers. */
+export interface SetupApp {
+  readonly setups: Setups
+  readonly operations: Operations
+  readonly store: Store
+  /** True once the instance has crashed or closed and its work has stopped. */
+  isDead(): boolean
+}
+
+export interface FakeSetupApp extends SetupApp {
+  readonly clusters: SetupDeps['clusters']
+  readonly links: ReturnType<typeof fakeNodeLinks>
+  crashAt(point: CrashPoint): void
+  close(): Promise<void>
+}
+
+const secrets = {
+  persistent: true,
+  reason: null,
+  seal: async (secret: string) => Buffer.from(secret).map((byte) => byte ^ 0x5a),
+  open: async (sealed: Uint8Array) => Buffer.from(sealed.map((byte) => byte ^ 0x5a)).toString(),
+}
+
+interface AppOptions {
+  readonly probes?: Probes
+  readonly connected?: string
+  readonly gossipMs?: number
+}
+
+export interface SetupTestEnv {
+  readonly machines: FakeMachines
+  readonly folder: string
+  /** Call again to simulate a restart. */
+  readonly start: (options?: AppOptions) => Promise<FakeSetupApp>
+}
+
+/** Creates servers `m1`, `m2`, … and an empty data folder. Both are cleaned up when the test ends. */
+export async function createSetupEnv(machineCount: number): Promise<SetupTestEnv> {
+  const machines = await FakeMachines.of(machineCount)
+  const folder = mkdtempSync(join(tmpdir(), 'setup-'))
+  const open: FakeSetupApp[] = []
+  onTestFinished(async () => {
+    for (const app of open) await app.close()
+    await machines.close()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  return {
+    machines,
+    folder,
+    start: async (options = {}) => {
+      const app = await openFakeApp(machines, folder, options)
+      open.push(app)
+      return app
+    },
+  }
+}
+
+const { signal } = new AbortController()
+
+/** Joins a server to m1's swarm without using a setup. */
+export async function joinManually(
+  { machines }: SetupTestEnv,
+  name: string,
+  role: 'manager' | 'worker',
+): Promise<FakeNode> {
+  const joinToken = await readJoinToken(await machines.host('m1').engine(signal), role, signal)
+  const joinOptions = { remoteAddrs: ['10.0.0.1:2377'], joinToken }
+  const nodeId = await joinSwarm(await machines.host(name).engine(signal), joinOptions, signal)
+  const node = machines.machine('m1').swarm?.nodes.get(nodeId)
+  if (node === undefined) throw new Error(`${name} did not join`)
+  return node
+}
+
+/** Creates a swarm on m1 with the given workers, then starts the app with that swarm saved as a cluster. */
+export async function startWithSwarm(
+  env: SetupTestEnv,
+  workers: readonly string[] = [],
+  { autolock = false, ...options }: AppOptions & { readonly autolock?: boolean } = {},
+): Promise<{ readonly app: FakeSetupApp; readonly connectionId: string }> {
+  const { machines, start } = env
+  await initSwarm(await machines.host('m1').engine(signal), { advertiseAddr: '10.0.0.1', autolock }, signal)
+  for (const name of workers) await joinManually(env, name, 'worker')
+  machines.changes.length = 0
+  const app = await start({ ...options, connected: 'm1' })
+  const endpoint = { kind: 'local', socket: '/nothing' } as const
+  const { id } = await app.clusters.add({ name: 'old', readOnly: false, endpoint })
+  return { app, connectionId: id }
+}
+
+async function openFakeApp(
+  machines: FakeMachines,
+  folder: string,
+  options: AppOptions,
+): Promise<FakeSetupApp> {
+  const store = await openStore({ dataDir: folder, secrets, log: () => {} })
+  const all = new Clusters(store, localDeps(folder))
+  const links = fakeNodeLinks(
+    Object.fromEntries(
+      [...machines.machines.values()].flatMap(({ name, nodeId }) =>
+        nodeId === null ? [] : [[nodeId, machines.host(name)]],
+      ),
+    ),
+  )
+  let writes = 0
+  let dead = false
+  let closed = false
+  let crashPoint: (CrashPoint & { readonly from: number }) | null = null
+  const alive = (): boolean => !dead
+  const table = setupTable(store.database, () => {})
+  const connected = options.connected
+  const clusters: SetupDeps['clusters'] = {
+    all: () => all.all(),
+    connection: (id) => all.connection(id),
+    get: (id) => all.get(id),
+    snapshot: (id) => all.snapshot(id),
+    add: (draft) => all.add(draft),
+    update: (id, patch) => all.update(id, patch),
+    remove: (id) => all.remove(id),
+    savedAs: (endpoint) => all.savedAs(endpoint),
+    findOtherConnections: (id, swarmId) => all.findOtherConnections(id, swarmId),
+    // The fake servers' addresses are not real.
+    connect: () => {},
+    disconnect: (id) => all.disconnect(id),
+    engine: (id, signal) =>
+      connected === undefined ? all.engine(id, signal) : machines.host(connected, alive).engine(signal),
+  }
+  const setups = new Setups({
+    table: {
+      ...table,
+      change: (id, patch) => {
+        if (dead) throw new Error('the process has exited')
+        writes += 1
+        const dies = crashPoint !== null && writes === crashPoint.from + crashPoint.at ? crashPoint.when : null
+        if (dies !== 'before') table.change(id, patch)
+        if (dies === null) return
+        dead = true
+        throw new Error('the process has exited')
+      },
+    },
+    secrets: store.secrets,
+    run: (connectionId, action, by) => operations.run(connectionId, action, by),
+    log: () => {},
+    openHost: (endpoint) => machines.host(endpoint.kind === 'ssh' ? endpoint.host : 'm1', alive),
+    probes:
+      options.probes ??
+      fakeProbes(async (id) => {
+        const nodes = [...machines.machines.values()]
+        const { name, address } = nodes.find(({ nodeId }) => id === `node:${nodeId}`) ?? machines.machine(id)
+        return { facts: healthyFacts(name, address), findings: [] }
+      }),
+    clusters,
+    nodeLinks: links,
+    electionMs: 0,
+    gossipMs: options.gossipMs ?? 0,
+  })
+  const operations = new Operations({
+    clusters: all,
+    audit: store.audit,
+    log: () => {},
+    tools: (connection, by) =>
+      toolsWith({ connection, caller: by, setup: (id) => setups.session(id).runner }),
+    unfinished: createOperationJournal(store.database),
+    work: new WorkTracker(),
+    actions: actionRegistry,
+    guard: actionRegistry,
+  })
+  return {
+    setups,
+    operations,
+    store,
+    clusters,
+    links,
+    isDead: () => dead,
+    crashAt: (point) => {
+      crashPoint = { ...point, from: writes }
+    },
+    close: async () => {
+      if (closed) return
+      closed = true
+      operations.close()
+      await setups.close()
+      await all.close()
+      store.close()
+    },
+  }
+}
+
+export const sharedLoginMachine = (name: string): SetupChoices['machines'][number] => ({
+  id: name,
+  way: { kind: 'shared', host: name },
+})
+
+export async function createDraft(
+  { setups }: SetupApp,
+  names: readonly string[],
+  connectionId?: string,
+): Promise<string> {
+  const { id } = await setups.create(connectionId)
+  await setups.change(id, { machines: names.map(sharedLoginMachine) })
+  return id
+}
+
+/** The first `managers` servers become managers, and the rest workers. */
+export async function createCheckedDraft(
+  app: SetupApp,
+  names: readonly string[],
+  managers: number,
+  overrides: Partial<SetupChoices> = {},
+  connectionId?: string,
+): Promise<string> {
+  const { setups } = app
+  const id = await createDraft(app, names, connectionId)
+  const roles = names.map((name, index) => [name, index < managers ? 'manager' : 'worker'] as const)
+  const plans = Object.fromEntries(roles.map(([name, role]) => [name, { role, advertise: null }]))
+  await setups.change(id, { name: 'prod', plans, ...overrides })
+  setups.session(id).check(undefined)
+  await eventually(() => {
+    const { notReady } = setups.get(id)
+    if (notReady !== null) throw new Error(notReady.message)
+  })
+  return id
+}
+
+export interface RunResult {
+  readonly id: string
+  readonly setup: Setup
+  readonly operation: Operation
+}
+
+/** Starts or resumes a setup, and waits until it finishes or the app crashes. */
+export async function runSetup(app: SetupApp, id: string, skippedIds: readonly string[] = []): Promise<RunResult> {
+  return waitForRun(app, await app.setups.session(id).runner.run(skippedIds, caller), id)
+}
+
+export async function undoSetup(app: SetupApp, id: string): Promise<RunResult> {
+  return waitForRun(app, await app.setups.session(id).runner.undo(caller), id)
+}
+
+/** Deliberately long. The wait also ends when the test closes the app. */
+const RUN_TIMEOUT_MS = 1_800_000
+
+export async function waitForRun(app: SetupApp, operation: Operation, id: string): Promise<RunResult> {
+  const { setups, operations } = app
+  await eventually(() => {
+    if (!app.isDead() && operations.get(operation.id).state === 'running')
+      throw new Error('the operation is still running')
+  }, RUN_TIMEOUT_MS)
+  return { id, setup: setups.get(id), operation: operations.get(operation.id) }
+}
+
+export function findStep({ operation }: Pick<RunResult, 'operation'>, text: string): OperationStep {
+  const step = operation.steps.find(({ title }) => title.includes(text))
+  if (step === undefined)
+    throw new Error(`There is no step “${text}”: ${operation.steps.map(({ title }) => title).join(', ')}`)
+  return step
+}
