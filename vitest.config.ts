@@ -94,7 +94,12 @@ export default defineConfig({
       {
         // Needs a lab that can reach the public registries: `npm run test:templates`.
         extends: true,
-        test: { name: 'templates', ...labTimeouts, environment: 'node', include: ['e2e/templates/*.test.ts'] },
+        test: {
+          name: 'templates',
+          ...labTimeouts,
+          environment: 'node',
+          include: ['e2e/templates/*.test.ts'],
+        },
       },
     ],
   },

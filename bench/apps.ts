@@ -62,7 +62,10 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
         const page = await commit()
         const start = performance.now()
         const deployed = deploy()
-        await Promise.race([waitUntilServed(lab, port, page), deployed.then(() => waitUntilServed(lab, port, page))])
+        await Promise.race([
+          waitUntilServed(lab, port, page),
+          deployed.then(() => waitUntilServed(lab, port, page)),
+        ])
         const elapsedMs = performance.now() - start
         await deployed
         console.log(`round ${round}: ${name} ${(elapsedMs / 1000).toFixed(1)} s`)
@@ -73,7 +76,8 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     const text = report(methods, samples.map(computeStats), rounds, version.trim())
     console.log(text)
     mkdirSync(join(import.meta.dirname, 'results'), { recursive: true })
-    if (baseMegabytes === RECORDED_MEGABYTES) writeFileSync(join(import.meta.dirname, 'results', 'apps.md'), text)
+    if (baseMegabytes === RECORDED_MEGABYTES)
+      writeFileSync(join(import.meta.dirname, 'results', 'apps.md'), text)
   } finally {
     await onNode1('docker', 'service', 'rm', 'bench-app', 'bench-hand').catch(() => '')
     for (const method of methods) await method.close()
@@ -196,7 +200,12 @@ async function cliMethod(lab: BenchLab, repository: string): Promise<Method> {
   }
 }
 
-function report(methods: readonly Method[], stats: readonly Stats[], rounds: number, engineVersion: string): string {
+function report(
+  methods: readonly Method[],
+  stats: readonly Stats[],
+  rounds: number,
+  engineVersion: string,
+): string {
   const rows = methods.map(({ name }, index) => [
     name,
     `${(stats[index]!.median / 1000).toFixed(1)} s`,

@@ -30,7 +30,10 @@ interface IdleUsage {
 /** @param rounds the length of each measurement, in multiples of 20 s (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const helpersDir = join(import.meta.dirname, 'helpers')
-  const engines = fork(join(helpersDir, 'demoEngines.ts'), [CLUSTER_COUNT, NODE_COUNT, SERVICE_COUNT].map(String))
+  const engines = fork(
+    join(helpersDir, 'demoEngines.ts'),
+    [CLUSTER_COUNT, NODE_COUNT, SERVICE_COUNT].map(String),
+  )
   const largeEngine = fork(join(helpersDir, 'demoEngines.ts'), [1, large.nodes, large.services].map(String))
   let app: ChildProcess | null = null
   const controller = new AbortController()
@@ -39,7 +42,10 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     const options = process.env['IDLE_NODE_OPTIONS']?.split(' ') ?? []
     const started = await startMeasuredApp([[...sockets, ...largeSockets].join(',')], options)
     app = started.app
-    const client = createClient(contract, await openWebSocketTransport(token, controller.signal, started.address))
+    const client = createClient(
+      contract,
+      await openWebSocketTransport(token, controller.signal, started.address),
+    )
     await pause(5000)
     const baseline = await measureIdle(app, 1)
     for (const index of sockets.keys()) {

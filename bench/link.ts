@@ -88,7 +88,11 @@ async function measure(
   rounds: number,
   echoPort: number | null,
 ): Promise<Measurement> {
-  const methods: Method[] = [await appMethod(targets, key), dockerodeMethod(targets, key), cliMethod(targets, key)]
+  const methods: Method[] = [
+    await appMethod(targets, key),
+    dockerodeMethod(targets, key),
+    cliMethod(targets, key),
+  ]
   const samples = methods.map((): number[] => [])
   const backToBackSamples: number[] = []
   const trips: number[] = []

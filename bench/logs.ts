@@ -46,7 +46,11 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   let host: BrowserHost | null = null
   let page: Page | null = null
   try {
-    await createLoggingService(lab, 'bench-past', `for(i=1;i<=${HISTORY_LINES};i++) printf "${lineFormat}\\n",i,i*7%1000,i%90`)
+    await createLoggingService(
+      lab,
+      'bench-past',
+      `for(i=1;i<=${HISTORY_LINES};i++) printf "${lineFormat}\\n",i,i*7%1000,i%90`,
+    )
     host = await startBrowserHost(folders)
     const client = createClient(
       contract,

@@ -63,7 +63,13 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
       }
     const bytesPerSample = traffic.bytes / rounds
     reader.close()
-    const text = report({ cost, durations, bytesPerSample, rounds, engine: exec(node, 'docker', '--version') })
+    const text = report({
+      cost,
+      durations,
+      bytesPerSample,
+      rounds,
+      engine: exec(node, 'docker', '--version'),
+    })
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })

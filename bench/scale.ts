@@ -102,9 +102,16 @@ async function measureMedianMs(rounds: number, request: () => Promise<unknown>):
 function report(results: ReadonlyMap<number, Measurement>, rounds: number): string {
   const all = [...results.values()]
   const [small, large] = [all[0]!, all.at(-1)!]
-  const row = (name: string, getValue: (each: Measurement) => number | null, format: (value: number) => string) => {
+  const row = (
+    name: string,
+    getValue: (each: Measurement) => number | null,
+    format: (value: number) => string,
+  ) => {
     const [smallValue, largeValue] = [getValue(small), getValue(large)]
-    const ratio = smallValue === null || largeValue === null || smallValue === 0 ? '' : `${(largeValue / smallValue).toFixed(1)} ×`
+    const ratio =
+      smallValue === null || largeValue === null || smallValue === 0
+        ? ''
+        : `${(largeValue / smallValue).toFixed(1)} ×`
     return [name, ...all.map((each) => (getValue(each) === null ? '' : format(getValue(each)!))), ratio]
   }
   const seconds = (value: number): string => `${(value / 1000).toFixed(2)} s`

@@ -118,10 +118,14 @@ async function waitForSetup(app: App, id: string, predicate: (setup: Setup) => b
 async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
   const start = performance.now()
   const hosts = names.map((node) => lab.address(node))
-  await execute(join(import.meta.dirname, 'helpers', 'setupByHand.sh'), [String(MANAGER_COUNT), image, ...hosts], {
-    env: { ...process.env, SSH_COMMAND: ssh },
-    timeout: 180_000,
-  })
+  await execute(
+    join(import.meta.dirname, 'helpers', 'setupByHand.sh'),
+    [String(MANAGER_COUNT), image, ...hosts],
+    {
+      env: { ...process.env, SSH_COMMAND: ssh },
+      timeout: 180_000,
+    },
+  )
   return performance.now() - start
 }
 

@@ -38,7 +38,8 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     )
     const { id } = await client.connections.openDemo({})
     const results = new Map<number, TypingResult>()
-    for (const size of FILE_SIZES_BYTES) results.set(size, await typeInto(page, client, id, size, rounds * 20))
+    for (const size of FILE_SIZES_BYTES)
+      results.set(size, await typeInto(page, client, id, size, rounds * 20))
     const text = report(results, rounds)
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
@@ -51,12 +52,22 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   }
 }
 
-async function typeInto(page: Page, client: Client, id: string, size: number, keys: number): Promise<TypingResult> {
+async function typeInto(
+  page: Page,
+  client: Client,
+  id: string,
+  size: number,
+  keys: number,
+): Promise<TypingResult> {
   await page.evaluate((hash) => void (location.hash = hash), `/c/${id}/stacks/+new`)
   await page
     .locator('input[type=file]')
     .first()
-    .setInputFiles({ name: 'compose.yml', mimeType: 'text/plain', buffer: Buffer.from(generateCompose(size)) })
+    .setInputFiles({
+      name: 'compose.yml',
+      mimeType: 'text/plain',
+      buffer: Buffer.from(generateCompose(size)),
+    })
   const code = page.getByRole('textbox', { name: 'compose.yml' })
   await code.getByText('web-3:').click()
   await page.keyboard.press('End')
@@ -77,7 +88,11 @@ async function typeInto(page: Page, client: Client, id: string, size: number, ke
   const samples = z.array(z.number()).parse(await page.evaluate('keyTimes'))
   await page.getByRole('button', { name: 'Draft' }).click()
   await page.getByRole('menuitem', { name: 'Discard and start over' }).click()
-  return { keys: computeStats(samples), longestTask: Math.max(...tasks), slowestResponse: await slowestResponse }
+  return {
+    keys: computeStats(samples),
+    longestTask: Math.max(...tasks),
+    slowestResponse: await slowestResponse,
+  }
 }
 
 /** Runs in the page. */

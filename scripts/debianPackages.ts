@@ -46,7 +46,10 @@ export async function installMissing(wanted: RequiredPackages = labPackages): Pr
   })
 }
 
-export function missingPackages(wanted: RequiredPackages, isInstalled: (program: string) => boolean): string[] {
+export function missingPackages(
+  wanted: RequiredPackages,
+  isInstalled: (program: string) => boolean,
+): string[] {
   return Object.entries(wanted)
     .filter(([, programs]) => !programs.some(isInstalled))
     .map(([name]) => name)

@@ -20,7 +20,11 @@ export interface ProcessResult {
 const running = new Set<ChildProcess>()
 
 /** Never rejects. The exit code is 127 if the program cannot start, and 128 if it is killed. */
-export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
+export function run(
+  command: string,
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<ProcessResult> {
   const { show = false, onOutput, timeout, ...spawnOptions } = options
   // A separate process group lets `stop` kill the children too.
   const child = spawn(command, args, { ...spawnOptions, stdio: ['ignore', 'pipe', 'pipe'], detached: true })

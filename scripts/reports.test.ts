@@ -1,7 +1,16 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { root } from './nodeVersion.mjs'
-import { addCounts, formatSummary, formatFailures, applyExitCode, zeroCounts, parseSummary, parseReport, formatSlowestFiles } from './reports.ts'
+import {
+  addCounts,
+  formatSummary,
+  formatFailures,
+  applyExitCode,
+  zeroCounts,
+  parseSummary,
+  parseReport,
+  formatSlowestFiles,
+} from './reports.ts'
 
 const vitest = {
   numPassedTests: 1,
@@ -59,7 +68,9 @@ describe('Vitest and Playwright reports', () => {
   it('list the slowest files first', () => {
     const files = [vitest, playwright].flatMap((each) => parseReport(each).files)
     expect(formatSlowestFiles(files)).toBe(
-      ['slowest test files:', '     4.5 s  b.lab.ts', '     3.0 s  e2e/specs/nodes/lifecycle.spec.ts'].join('\n'),
+      ['slowest test files:', '     4.5 s  b.lab.ts', '     3.0 s  e2e/specs/nodes/lifecycle.spec.ts'].join(
+        '\n',
+      ),
     )
     expect(formatSlowestFiles(files, 1)).not.toContain('life.spec.ts')
   })
@@ -78,12 +89,18 @@ describe('Vitest and Playwright reports', () => {
       ].join('\n'),
     )
     expect(formatFailures(all, 1)).toMatch(/a\.lab\.ts\n.*\n {2}and 2 more$/)
-    expect(formatFailures([{ name: 'x', message: 'Error: no\n    at here.ts:1', at: 0 }])).not.toContain('here.ts')
+    expect(formatFailures([{ name: 'x', message: 'Error: no\n    at here.ts:1', at: 0 }])).not.toContain(
+      'here.ts',
+    )
     expect(formatFailures([])).toBe('')
   })
 
   it('count a nonzero exit code as a failure if no test failed', () => {
-    expect(applyExitCode(1, { passed: 3, failed: 0, skipped: 0 })).toEqual({ passed: 3, failed: 1, skipped: 0 })
+    expect(applyExitCode(1, { passed: 3, failed: 0, skipped: 0 })).toEqual({
+      passed: 3,
+      failed: 1,
+      skipped: 0,
+    })
     expect(applyExitCode(1, { ...zeroCounts, failed: 2 }).failed).toBe(2)
     expect(applyExitCode(0, { ...zeroCounts, passed: 1 }).failed).toBe(0)
   })

@@ -49,7 +49,12 @@ const navigateAway = async (page: Page) => {
 }
 
 const steps: readonly Step[] = [
-  { name: 'open services', before: navigateAway, act: (page) => openFromSidebar(page, 'Services'), watched: rows },
+  {
+    name: 'open services',
+    before: navigateAway,
+    act: (page) => openFromSidebar(page, 'Services'),
+    watched: rows,
+  },
   {
     name: 'filter services',
     before: (page) => page.getByRole('textbox', { name: 'Filter' }).focus(),
@@ -85,7 +90,12 @@ const steps: readonly Step[] = [
     watched: paletteResults,
     after: (page) => page.keyboard.press('Escape'),
   },
-  { name: 'open stacks', before: navigateAway, act: (page) => openFromSidebar(page, 'Stacks'), watched: rows },
+  {
+    name: 'open stacks',
+    before: navigateAway,
+    act: (page) => openFromSidebar(page, 'Stacks'),
+    watched: rows,
+  },
   { name: 'open nodes', before: navigateAway, act: (page) => openFromSidebar(page, 'Nodes'), watched: rows },
   {
     name: 'open the topology',
@@ -142,7 +152,12 @@ export async function timePages(
   const scrolls = [
     { name: 'frame, slow scrolling', of: page, speed: SLOW_SCROLL_PX_PER_SECOND, frames: [] as number[] },
     { name: 'frame, fast scrolling', of: page, speed: FAST_SCROLL_PX_PER_SECOND, frames: [] as number[] },
-    { name: 'frame, fast scrolling of plain text', of: baselinePage, speed: FAST_SCROLL_PX_PER_SECOND, frames: [] as number[] },
+    {
+      name: 'frame, fast scrolling of plain text',
+      of: baselinePage,
+      speed: FAST_SCROLL_PX_PER_SECOND,
+      frames: [] as number[],
+    },
   ]
   if (profileDir !== null) await startProfile(devtools)
   for (let round = 0; round < rounds; round += 1)

@@ -2,7 +2,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '../../src/shared/contract/index.ts'
 
 /** Makes the same requests as the overview page, including metrics. Resolves once the cluster is synced. */
-export async function simulateViewer(client: Client, connectionId: string, signal: AbortSignal): Promise<void> {
+export async function simulateViewer(
+  client: Client,
+  connectionId: string,
+  signal: AbortSignal,
+): Promise<void> {
   const drain = async (stream: AsyncIterable<unknown>): Promise<void> => {
     for await (const _ of stream);
   }

@@ -50,7 +50,9 @@ export async function appMethod(targets: readonly Target[], key: string): Promis
         },
       }),
   )
-  const engines = await Promise.all(connections.map((connection) => connection.ready(AbortSignal.timeout(15_000))))
+  const engines = await Promise.all(
+    connections.map((connection) => connection.ready(AbortSignal.timeout(15_000))),
+  )
   return {
     name: 'Swarmdeck',
     list: async (target) => (await engines[target]!.docker.listServices({ status: true })).length,

@@ -7,12 +7,12 @@ export interface Stats {
 /** Uses nearest-rank quantiles. Needs at least one sample. */
 export function computeStats(samples: readonly number[]): Stats {
   const sorted = [...samples].sort((a, b) => a - b)
-  const quantile = (fraction: number): number => sorted[Math.max(0, Math.ceil(sorted.length * fraction) - 1)] ?? Number.NaN
+  const quantile = (fraction: number): number =>
+    sorted[Math.max(0, Math.ceil(sorted.length * fraction) - 1)] ?? Number.NaN
   return { count: sorted.length, median: quantile(0.5), p95: quantile(0.95) }
 }
 
-export const formatMs = (value: number): string =>
-  `${value < 10 ? value.toFixed(2) : value.toFixed(1)} ms`
+export const formatMs = (value: number): string => `${value < 10 ? value.toFixed(2) : value.toFixed(1)} ms`
 
 /** Pads the columns so that the Markdown is also readable in a terminal. */
 export function formatTable(head: readonly string[], rows: ReadonlyArray<readonly string[]>): string {

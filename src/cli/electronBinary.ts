@@ -21,11 +21,12 @@ export function findElectron(env: NodeJS.ProcessEnv = process.env): string | nul
 export async function ensureElectron(): Promise<string | null> {
   const installed = findElectron()
   const packageDir = findElectronPackage()
-  if (installed !== null || packageDir === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined) return installed
+  if (installed !== null || packageDir === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined)
+    return installed
   const notice = setTimeout(() => process.stderr.write('Downloading Electron, about 120 MB …\n'), 3000)
-  await promisify(execFile)(process.execPath, [join(packageDir, 'install.js')], { timeout: 5 * 60_000 }).catch(
-    () => undefined,
-  )
+  await promisify(execFile)(process.execPath, [join(packageDir, 'install.js')], {
+    timeout: 5 * 60_000,
+  }).catch(() => undefined)
   clearTimeout(notice)
   return findElectron()
 }
@@ -48,6 +49,8 @@ function findDownloadedDist(): string | null {
   const installedVersion = readFileSync(join(packageDir, 'dist', 'version'), 'utf8')
     .trim()
     .replace(/^v/, '')
-  const isCurrent = readFileSync(join(packageDir, 'package.json'), 'utf8').includes(`"version": "${installedVersion}"`)
+  const isCurrent = readFileSync(join(packageDir, 'package.json'), 'utf8').includes(
+    `"version": "${installedVersion}"`,
+  )
   return isCurrent ? join(packageDir, 'dist') : null
 }

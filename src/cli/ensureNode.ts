@@ -10,7 +10,10 @@ import { errorMessage } from '../shared/util/errorMessage.ts'
 const packages: Readonly<Record<string, string>> = nodePackages.optionalDependencies
 
 /** Returns the cached executable, downloading it if needed. On failure, prints the reason and returns null. */
-export async function ensureNode(requirement: string, env: NodeJS.ProcessEnv = process.env): Promise<string | null> {
+export async function ensureNode(
+  requirement: string,
+  env: NodeJS.ProcessEnv = process.env,
+): Promise<string | null> {
   const name = `node-${process.platform}-${process.arch}`
   const version = packages[name]
   if (version === undefined) return fail(`${requirement}. Install a newer version from https://nodejs.org.`)

@@ -109,7 +109,8 @@ describe('the demo engine', () => {
 
   it('accepts any task state in the desired-state filter and rejects other values', async () => {
     const status = async (state: string): Promise<number> =>
-      (await send(`/tasks?filters=${encodeURIComponent(JSON.stringify({ 'desired-state': [state] }))}`)).status
+      (await send(`/tasks?filters=${encodeURIComponent(JSON.stringify({ 'desired-state': [state] }))}`))
+        .status
     expect([await status('ready'), await status('shutdown'), await status('asleep')]).toEqual([200, 200, 400])
   })
 

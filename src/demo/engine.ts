@@ -67,7 +67,9 @@ export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoE
   return { socketPath: socket.path, close: () => (closing ??= close()) }
 }
 
-async function prepareSocketPath(requestedPath: string | undefined): Promise<{ path: string; remove(): Promise<void> }> {
+async function prepareSocketPath(
+  requestedPath: string | undefined,
+): Promise<{ path: string; remove(): Promise<void> }> {
   if (requestedPath !== undefined) return { path: requestedPath, remove: async () => {} }
   if (process.platform === 'win32')
     return {

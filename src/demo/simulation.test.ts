@@ -221,7 +221,9 @@ describe('the simulated swarm', () => {
     )
     expect(start / 1000 - (updateStarted?.time ?? 0)).toBe(18 * 60)
     expect(updateStarted?.Actor.Attributes['image.new']).toBe(web.Spec.TaskTemplate.ContainerSpec?.Image)
-    expect(updateStarted?.Actor.Attributes['image.old']).toBe(web.PreviousSpec?.TaskTemplate.ContainerSpec?.Image)
+    expect(updateStarted?.Actor.Attributes['image.old']).toBe(
+      web.PreviousSpec?.TaskTemplate.ContainerSpec?.Image,
+    )
     expect(web.UpdateStatus?.State).toBe('completed')
     const tasks = [...cluster.tasksOf(web.ID)].map((task) => task.createdMs / 1000)
     expect(tasks.filter((at) => at < (updateStarted?.time ?? 0))).toEqual([])

@@ -150,7 +150,10 @@ describe('swarm membership', () => {
   const token = `SWMTKN-1-${'a'.repeat(50)}-${'b'.repeat(25)}`
 
   it('rejects init and join while in a swarm, and requires force to leave', async () => {
-    const alreadyInSwarm = { status: 503, json: { message: expect.stringContaining('already part of a swarm') } }
+    const alreadyInSwarm = {
+      status: 503,
+      json: { message: expect.stringContaining('already part of a swarm') },
+    }
     expect(await send('/swarm/init', {})).toEqual(alreadyInSwarm)
     expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toEqual(alreadyInSwarm)
     expect(await send('/swarm/leave', {})).toEqual({

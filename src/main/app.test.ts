@@ -117,7 +117,10 @@ test('an unreachable connection reports the reason and does not affect the other
   expect(demo).toMatchObject({ demo: true, name: 'Demo swarm' })
   expect(await app.handlers.cluster.info({ connectionId: demo.id }, context)).toMatchObject({ nodes: 5 })
   const controller = new AbortController()
-  for await (const all of app.handlers.connections.watch(undefined, { ...context, signal: controller.signal })) {
+  for await (const all of app.handlers.connections.watch(undefined, {
+    ...context,
+    signal: controller.signal,
+  })) {
     if (all.some(({ glance }) => glance.link.state === 'connected' && glance.figures !== null)) break
   }
   controller.abort()

@@ -171,7 +171,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
   late.automation.set(automation)
   const terminals = createTerminalsFeature(core)
   const forwards = createForwardsFeature(core)
-  const background = deps.worksInBackground ? createLease(store.database, 'background', deps.host, deps.log) : null
+  const background = deps.worksInBackground
+    ? createLease(store.database, 'background', deps.host, deps.log)
+    : null
   const nodes = createNodesFeature(core, {
     // Limited to the clusters whose metrics are recorded. The demo's addresses are fake.
     watched: () =>

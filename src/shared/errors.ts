@@ -217,7 +217,10 @@ export class AppError extends Error {
 
   /** Creates an `input.invalid` error with the message and field of the first issue. */
   static fromZod(error: z.ZodError): AppError {
-    const issues = error.issues.map((each) => ({ field: each.path.join('.'), message: getIssueMessage(each) }))
+    const issues = error.issues.map((each) => ({
+      field: each.path.join('.'),
+      message: getIssueMessage(each),
+    }))
     const first = issues[0]
     return new AppError('input.invalid', first?.message ?? 'The input is not valid.', {
       field: first?.field ?? '',

@@ -18,7 +18,8 @@ test('a read-only connection disables actions on every page until changes are al
   await expect(connection.header.getByText('Read-only', { exact: true })).toBeVisible()
   await expect(cluster.title).toContainText('ro-web')
 
-  for (const name of ['Scale', 'Change image', 'Restart', 'Roll back']) await expectDisabled(cluster.button(name))
+  for (const name of ['Scale', 'Change image', 'Restart', 'Roll back'])
+    await expectDisabled(cluster.button(name))
   await cluster.button('More actions on ro-web').click()
   await expect(cluster.page.getByRole('menu')).toContainText(readOnlyReason)
   await expect(cluster.page.getByRole('menuitem', { name: 'Remove…' })).toBeDisabled()
@@ -32,7 +33,8 @@ test('a read-only connection disables actions on every page until changes are al
   await expectDisabled(cluster.button('Create').first())
   const services = cluster.table('Services')
   await services.checkbox('ro-web').click()
-  for (const name of ['Scale', 'Restart', 'Roll back', 'Remove']) await expectDisabled(services.bulkAction(name))
+  for (const name of ['Scale', 'Restart', 'Roll back', 'Remove'])
+    await expectDisabled(services.bulkAction(name))
 
   await cluster.goTo('services/new')
   await expectDisabled(cluster.button('Create service'))

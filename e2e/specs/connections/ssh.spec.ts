@@ -1,7 +1,15 @@
 // One path through each SSH dialog. The login methods and their errors are tested in src/main/core.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, hostKey, keygenLine, addKnownHost, trustHosts, startAgent, test } from '../../fixtures/connect.ts'
+import {
+  expect,
+  hostKey,
+  keygenLine,
+  addKnownHost,
+  trustHosts,
+  startAgent,
+  test,
+} from '../../fixtures/connect.ts'
 import { AddressDialog } from '../../pages/addressDialog.ts'
 import { HostKeyDialog } from '../../pages/hostKeyDialog.ts'
 

@@ -166,7 +166,9 @@ test(
     await expect(logs.lines).toBeVisible(pullTimeout)
     await expect.poll(async () => (await readRenderedNumbers()).length).toBeGreaterThan(0)
     const [early = 0] = await readRenderedNumbers()
-    await expect.poll(async () => (await readRenderedNumbers())[0], pullTimeout).toBeGreaterThan(early + 9_000)
+    await expect
+      .poll(async () => (await readRenderedNumbers())[0], pullTimeout)
+      .toBeGreaterThan(early + 9_000)
     await logs.lines.hover()
     const [last = 0] = await readRenderedNumbers()
     await page.mouse.wheel(0, -100)

@@ -49,7 +49,12 @@ async function create({ simulation: { cluster, orchestrator }, body }: RouteCont
   return { status: 201, json: { ID: service.ID, Warnings: null } }
 }
 
-async function update({ simulation: { cluster, orchestrator }, params, query, body }: RouteContext): Promise<RouteResponse> {
+async function update({
+  simulation: { cluster, orchestrator },
+  params,
+  query,
+  body,
+}: RouteContext): Promise<RouteResponse> {
   const version = parseVersion(query.get('version'), 'service')
   const rollback = query.get('rollback') ?? ''
   if (!['', 'none', 'previous'].includes(rollback))
@@ -78,7 +83,8 @@ async function changeNode({
 async function createNetwork({ simulation: { cluster }, body }: RouteContext): Promise<RouteResponse> {
   const input = await body(networkBodySchema)
   for (const known of cluster.networks.values())
-    if (known.Name === input.Name) throw new DockerApiError(409, `network with name ${input.Name} already exists`)
+    if (known.Name === input.Name)
+      throw new DockerApiError(409, `network with name ${input.Name} already exists`)
   const isSwarm = input.Driver === 'overlay' || input.Scope === 'swarm'
   const network = addNetwork(cluster, {
     Name: input.Name,

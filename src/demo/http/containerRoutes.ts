@@ -58,7 +58,8 @@ function findLocalTask({ simulation: { cluster }, localNode, params }: RouteCont
 
 function runningTask(call: RouteContext): DemoTask {
   const task = findLocalTask(call)
-  if (task.state !== 'running') throw new DockerApiError(409, `container ${call.params[0] ?? ''} is not running`)
+  if (task.state !== 'running')
+    throw new DockerApiError(409, `container ${call.params[0] ?? ''} is not running`)
   return task
 }
 

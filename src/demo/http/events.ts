@@ -74,6 +74,7 @@ function matchesFilters(event: SwarmEvent, filters: Filters): boolean {
 export function parseUnixTime(text: string | null): number | null {
   if (text === null || text === '') return null
   const seconds = Number(text)
-  if (!Number.isFinite(seconds)) throw new DockerApiError(400, `strconv.ParseInt: parsing "${text}": invalid syntax`)
+  if (!Number.isFinite(seconds))
+    throw new DockerApiError(400, `strconv.ParseInt: parsing "${text}": invalid syntax`)
   return seconds * 1000
 }

@@ -68,8 +68,22 @@ export const execRoutes: readonly Route[] = [
         )
         .join('')
       const mark = Env.find((each) => each.startsWith('SWARMDECK_COMMAND='))?.split('=')[1]
-      const initialState = { mark, workdir: WorkingDir || '/app', shell: null, running: false, exitCode: null }
-      all.set(id, { id, pid, task: task ?? null, command: Cmd, user: User || 'root', tty: Tty, ...initialState })
+      const initialState = {
+        mark,
+        workdir: WorkingDir || '/app',
+        shell: null,
+        running: false,
+        exitCode: null,
+      }
+      all.set(id, {
+        id,
+        pid,
+        task: task ?? null,
+        command: Cmd,
+        user: User || 'root',
+        tty: Tty,
+        ...initialState,
+      })
       return { status: 201, json: { Id: id } }
     },
   },
@@ -106,7 +120,11 @@ export const execRoutes: readonly Route[] = [
   },
 ]
 
-function startCommand({ simulation: { cluster }, response }: RouteContext, exec: Exec, task: DemoTask): 'streamed' {
+function startCommand(
+  { simulation: { cluster }, response }: RouteContext,
+  exec: Exec,
+  task: DemoTask,
+): 'streamed' {
   const { command, user, workdir } = exec
   const print = (text: string): void => void response.write(framed(Buffer.from(text)))
   const onEnd = (code: number): void => {

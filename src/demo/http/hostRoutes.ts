@@ -82,11 +82,17 @@ function find(cluster: Cluster, localNode: DemoNode | undefined, id: string) {
 }
 
 /** Task containers, plus stopped containers left over from earlier versions. */
-export function listContainers(cluster: Cluster, localNode: DemoNode | undefined, all: boolean): DemoContainer[] {
-  const leftovers = !all || localNode === undefined || cluster.swarm.left ? [] : getLeftovers(cluster, localNode).containers
-  return [...listTaskContainers(cluster, localNode, all), ...leftovers.map((each) => toLeftoverContainer(cluster, each))].filter(
-    ({ Id }) => !getRemovedContainerIds(cluster).has(Id),
-  )
+export function listContainers(
+  cluster: Cluster,
+  localNode: DemoNode | undefined,
+  all: boolean,
+): DemoContainer[] {
+  const leftovers =
+    !all || localNode === undefined || cluster.swarm.left ? [] : getLeftovers(cluster, localNode).containers
+  return [
+    ...listTaskContainers(cluster, localNode, all),
+    ...leftovers.map((each) => toLeftoverContainer(cluster, each)),
+  ].filter(({ Id }) => !getRemovedContainerIds(cluster).has(Id))
 }
 
 function toLeftoverContainer(
@@ -136,7 +142,11 @@ interface DemoContainer {
   readonly [more: string]: unknown
 }
 
-function listTaskContainers(cluster: Cluster, localNode: DemoNode | undefined, all: boolean): DemoContainer[] {
+function listTaskContainers(
+  cluster: Cluster,
+  localNode: DemoNode | undefined,
+  all: boolean,
+): DemoContainer[] {
   return listLocalTasks(cluster, localNode)
     .filter((task) => all || task.state === 'running')
     .map((task) => {

@@ -108,7 +108,8 @@ function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageR
     const created = Date.parse(cluster.swarm.createdAt) / 1000 + (hash32(Image, 4) % 39) * 86_400
     pulled.set(imageId(Image), { name: Image, id: imageId(Image), created })
   }
-  const leftovers = localNode === undefined || cluster.swarm.left ? [] : getLeftovers(cluster, localNode).images
+  const leftovers =
+    localNode === undefined || cluster.swarm.left ? [] : getLeftovers(cluster, localNode).images
   const all = new Map([
     ...pulled,
     ...leftovers.filter(({ id }) => !removed.has(id)).map((each) => [each.id, each] as const),

@@ -34,7 +34,9 @@ export const logRoutes: readonly Route[] = [
     path: '/containers/*/logs',
     handle: (call) => {
       const [id = ''] = call.params
-      const task = listLocalTasks(call.simulation.cluster, call.localNode).find(({ containerId }) => containerId === id)
+      const task = listLocalTasks(call.simulation.cluster, call.localNode).find(
+        ({ containerId }) => containerId === id,
+      )
       if (task === undefined) throw new DockerApiError(404, `No such container: ${id}`)
       return logs({ ...call, query: withoutDetails(call.query) }, () => [task])
     },
@@ -53,10 +55,14 @@ interface Entry {
   readonly line: OutputLine
 }
 
-function logs({ simulation, query, request, response }: RouteContext, tasks: () => Iterable<DemoTask>): 'streamed' {
+function logs(
+  { simulation, query, request, response }: RouteContext,
+  tasks: () => Iterable<DemoTask>,
+): 'streamed' {
   const { cluster } = simulation
   const streams = (['stdout', 'stderr'] as const).filter((stream) => isTrue(query.get(stream)))
-  if (streams.length === 0) throw new DockerApiError(400, 'Bad parameters: you must choose at least one stream')
+  if (streams.length === 0)
+    throw new DockerApiError(400, 'Bad parameters: you must choose at least one stream')
   const tail = tailOf(query.get('tail'))
   const since = parseUnixTime(query.get('since')) ?? 0
   const format = { timestamps: isTrue(query.get('timestamps')), details: isTrue(query.get('details')) }
@@ -65,7 +71,8 @@ function logs({ simulation, query, request, response }: RouteContext, tasks: () 
     const entries: Entry[] = []
     for (const task of tasks()) {
       const lines = outputOf(task, from, until).filter(({ stream }) => streams.includes(stream))
-      const kept = maxLines === Infinity ? lines : lines.slice(lines.length - Math.min(maxLines, lines.length))
+      const kept =
+        maxLines === Infinity ? lines : lines.slice(lines.length - Math.min(maxLines, lines.length))
       for (const line of kept) entries.push({ task, line })
     }
     entries.sort((left, right) => left.line.atMs - right.line.atMs || left.line.nanos - right.line.nanos)

@@ -111,5 +111,8 @@ export async function readBody<T>(request: IncomingMessage, schema: z.ZodType<T>
   const read = schema.safeParse(json)
   if (read.success) return read.data
   const [issue] = read.error.issues
-  throw new DockerApiError(400, `json: cannot unmarshal ${issue?.path.join('.') ?? 'body'}: ${issue?.message ?? ''}`)
+  throw new DockerApiError(
+    400,
+    `json: cannot unmarshal ${issue?.path.join('.') ?? 'body'}: ${issue?.message ?? ''}`,
+  )
 }

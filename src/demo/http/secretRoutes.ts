@@ -77,7 +77,10 @@ async function create({ simulation: { cluster }, body }: RouteContext, kind: Kin
 }
 
 /** Only labels can be changed. */
-async function update({ simulation: { cluster }, params, query, body }: RouteContext, kind: Kind): Promise<RouteResponse> {
+async function update(
+  { simulation: { cluster }, params, query, body }: RouteContext,
+  kind: Kind,
+): Promise<RouteResponse> {
   const version = parseVersion(query.get('version'), kind)
   const { Name, Labels } = await body(bodySchema)
   const found = find(cluster, kind, params[0] ?? '')

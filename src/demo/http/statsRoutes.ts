@@ -1,6 +1,12 @@
 // Container stats in Docker's format, and node counters that replace /proc in the demo.
 import { DockerApiError } from '../dockerApiError.ts'
-import { containerLoad, machineLoad, generateMetricsHistory, type ContainerLoad, type MachineLoad } from '../swarm/load.ts'
+import {
+  containerLoad,
+  machineLoad,
+  generateMetricsHistory,
+  type ContainerLoad,
+  type MachineLoad,
+} from '../swarm/load.ts'
 import type { RouteContext, Route } from './router.ts'
 import { listLocalTasks } from './volumeRoutes.ts'
 

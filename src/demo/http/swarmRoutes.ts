@@ -84,7 +84,8 @@ async function join({ simulation: { cluster }, body }: RouteContext): Promise<Ro
   if (!cluster.swarm.left) throw alreadyInSwarm()
   const [address = ''] = RemoteAddrs ?? []
   if (address === '') throw new DockerApiError(400, 'at least 1 RemoteAddr is required to join')
-  if (!/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/.test(JoinToken)) throw new DockerApiError(500, 'invalid join token')
+  if (!/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/.test(JoinToken))
+    throw new DockerApiError(500, 'invalid join token')
   const at = /:\d+$/.test(address) ? address : `${address}:2377`
   throw rpcError(
     503,
@@ -106,7 +107,9 @@ function leave({ simulation: { cluster }, localNode, query }: RouteContext): Rou
   return {}
 }
 
-function formatLeaveWarning(nodes: Iterable<{ readonly ManagerStatus?: { readonly Reachability: string } }>): string {
+function formatLeaveWarning(
+  nodes: Iterable<{ readonly ManagerStatus?: { readonly Reachability: string } }>,
+): string {
   const managers = [...nodes].flatMap(({ ManagerStatus }) => ManagerStatus ?? [])
   const reachable = managers.filter(({ Reachability }) => Reachability === 'reachable').length
   const prefix = 'You are attempting to leave the swarm on a node that is participating as a manager. '

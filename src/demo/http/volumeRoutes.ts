@@ -29,7 +29,9 @@ const mount = z.looseObject({
   Source: z.string().optional(),
   Target: z.string().optional(),
   VolumeOptions: z
-    .looseObject({ DriverConfig: z.looseObject({ Name: z.string().optional(), Options: stringMap }).optional() })
+    .looseObject({
+      DriverConfig: z.looseObject({ Name: z.string().optional(), Options: stringMap }).optional(),
+    })
     .optional(),
 })
 
@@ -53,7 +55,9 @@ export const volumeRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/volumes/*',
-    handle: ({ simulation: { cluster }, localNode, params }) => ({ json: find(cluster, localNode, params[0] ?? '') }),
+    handle: ({ simulation: { cluster }, localNode, params }) => ({
+      json: find(cluster, localNode, params[0] ?? ''),
+    }),
   },
   {
     method: 'DELETE',
@@ -63,7 +67,8 @@ export const volumeRoutes: readonly Route[] = [
       const user = listLocalTasks(cluster, localNode).find((task) =>
         mountsOf(task).some(({ Source }) => Source === Name),
       )
-      if (user) throw new DockerApiError(409, `remove ${Name}: volume is in use - [${user.containerId ?? user.id}]`)
+      if (user)
+        throw new DockerApiError(409, `remove ${Name}: volume is in use - [${user.containerId ?? user.id}]`)
       getStoredVolumes(cluster, localNode).set(Name, null)
       return { status: 204 }
     },

@@ -41,7 +41,13 @@ const apps = [
         subject: 'Retry payments with jitter',
         by: 'jon',
       },
-      { tag: '2.31.3', commit: 'e17ac90b5d36', ago: 9 * DAY_MS, subject: 'Search by order number', by: 'jon' },
+      {
+        tag: '2.31.3',
+        commit: 'e17ac90b5d36',
+        ago: 9 * DAY_MS,
+        subject: 'Search by order number',
+        by: 'jon',
+      },
     ],
   },
 ] as const

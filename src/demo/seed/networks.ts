@@ -26,7 +26,10 @@ export function addStackNetwork(cluster: Cluster, stack: string, name: string, a
   })
 }
 
-export function addNetwork(cluster: Cluster, overrides: Partial<DemoNetwork> & { Name: string }): DemoNetwork {
+export function addNetwork(
+  cluster: Cluster,
+  overrides: Partial<DemoNetwork> & { Name: string },
+): DemoNetwork {
   const scope = overrides.Scope ?? 'swarm'
   const network: DemoNetwork = {
     Id: scope === 'swarm' ? cluster.random.id() : cluster.random.hex(64),

@@ -49,7 +49,8 @@ export function seedSwarm(
     config: (name: string) => findOrCreateByName(cluster, cluster.configs, name),
   }
   for (const [at, plan] of chosen.entries()) {
-    const createdMs = cluster.clock.now() - 30 * DAY_MS + (at % 20) * DAY_MS + cluster.random.between(0, DAY_MS)
+    const createdMs =
+      cluster.clock.now() - 30 * DAY_MS + (at % 20) * DAY_MS + cluster.random.between(0, DAY_MS)
     const service = addService(cluster, toServiceSpec(plan, names), createdMs)
     seedTasks(cluster, service)
   }

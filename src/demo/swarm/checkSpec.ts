@@ -16,8 +16,7 @@ export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService
   if (spec.Name.length > 63) throw rpcError(400, 'InvalidArgument', 'name must be 63 characters or fewer')
   if (!spec.TaskTemplate.ContainerSpec) throw new DockerApiError(400, 'mismatched Runtime and *Spec fields')
   const image = spec.TaskTemplate.ContainerSpec.Image ?? ''
-  if (image === '')
-    throw rpcError(400, 'InvalidArgument', 'ContainerSpec: image reference must be provided')
+  if (image === '') throw rpcError(400, 'InvalidArgument', 'ContainerSpec: image reference must be provided')
   if (!imageReference.test(image))
     throw rpcError(400, 'InvalidArgument', `ContainerSpec: "${image}" is not a valid repository/tag`)
   parseConstraints(spec.TaskTemplate.Placement?.Constraints)
@@ -65,7 +64,9 @@ export function allocateEndpoint(
   const networks = (spec.TaskTemplate.Networks ?? []).map((network) => network.Target ?? '')
   if (requested.length === 0 && networks.length === 0) return { Spec: {} }
   let free = 30_000
-  const taken = requested.some((port) => !port.PublishedPort) ? ingressPorts(cluster) : new Map<string, string>()
+  const taken = requested.some((port) => !port.PublishedPort)
+    ? ingressPorts(cluster)
+    : new Map<string, string>()
   const ports = requested.map((port): PortConfig => {
     const filled = { Protocol: 'tcp', PublishMode: 'ingress', ...port }
     if (filled.PublishMode === 'host' || filled.PublishedPort) return filled
@@ -99,7 +100,8 @@ export function isSame(left: unknown, right: unknown): boolean {
 }
 
 function withoutEmptyFields(value: unknown): unknown {
-  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => withoutEmptyFields(item) ?? null)
+  if (Array.isArray(value))
+    return value.length === 0 ? undefined : value.map((item) => withoutEmptyFields(item) ?? null)
   if (typeof value !== 'object' || value === null) return value || undefined
   const entries = Object.entries(value)
     .map(([key, item]): [string, unknown] => [key, withoutEmptyFields(item)])

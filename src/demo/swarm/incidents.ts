@@ -12,7 +12,11 @@ export interface IncidentConfig {
   readonly repeats: readonly string[]
 }
 
-export function scheduleIncidents(cluster: Cluster, orchestrator: Orchestrator, config: IncidentConfig): void {
+export function scheduleIncidents(
+  cluster: Cluster,
+  orchestrator: Orchestrator,
+  config: IncidentConfig,
+): void {
   const { random, clock } = cluster
   const every = (low: number, high: number, run: () => void): void => {
     clock.after(random.between(low, high), () => {

@@ -14,9 +14,7 @@ export function reconcileReplicatedJob(cluster: Cluster, service: DemoService): 
   const active = tasks.filter((task) => !isPastRunning(task.state) && task.desired === 'complete').length
   const missing = Math.min(maxConcurrent - active, total - completed - active)
   const taken = new Set(
-    tasks
-      .filter((task) => task.state === 'complete' || !isPastRunning(task.state))
-      .map((task) => task.slot),
+    tasks.filter((task) => task.state === 'complete' || !isPastRunning(task.state)).map((task) => task.slot),
   )
   for (let slot = 0, left = missing; left > 0; slot++) {
     if (taken.has(slot)) continue
@@ -40,7 +38,10 @@ export function reconcileGlobalJob(cluster: Cluster, service: DemoService): void
 }
 
 /** Returns the tasks of the current iteration and removes those of earlier iterations. */
-function collectCurrentIteration(cluster: Cluster, service: DemoService): { iteration: number; tasks: DemoTask[] } {
+function collectCurrentIteration(
+  cluster: Cluster,
+  service: DemoService,
+): { iteration: number; tasks: DemoTask[] } {
   const iteration = service.JobStatus?.JobIteration.Index ?? 0
   const tasks: DemoTask[] = []
   for (const task of cluster.tasksOf(service.ID)) {

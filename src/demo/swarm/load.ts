@@ -121,7 +121,13 @@ function demandOf(name: string, task: DemoTask): Demand {
   const maxCores = (0.7 * (task.spec.Resources?.Limits?.NanoCPUs ?? 0)) / 1e9
   const isThrottled = maxCores > 0 && cores > maxCores
   const wave = createWave(name, task.id)
-  const demand = { cores: isThrottled ? maxCores : cores, swing: wave, kib, mib: usedMib, heldBack: isThrottled }
+  const demand = {
+    cores: isThrottled ? maxCores : cores,
+    swing: wave,
+    kib,
+    mib: usedMib,
+    heldBack: isThrottled,
+  }
   demands.set(task, demand)
   return demand
 }

@@ -42,7 +42,8 @@ export function removeNode(cluster: Cluster, node: DemoNode, force: boolean): vo
 }
 
 export function checkNodeSpec(spec: NodeSpec): void {
-  if (!['worker', 'manager'].includes(spec.Role)) throw new DockerApiError(400, `invalid Role: "${spec.Role}"`)
+  if (!['worker', 'manager'].includes(spec.Role))
+    throw new DockerApiError(400, `invalid Role: "${spec.Role}"`)
   if (!['active', 'pause', 'drain'].includes(spec.Availability))
     throw new DockerApiError(400, `invalid Availability: "${spec.Availability}"`)
 }

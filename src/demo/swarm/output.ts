@@ -64,7 +64,13 @@ function logFormatOf(image: string): LogFormat {
   return 'plain'
 }
 
-function lineOf(task: DemoTask, format: LogFormat, startedAt: number, interval: number, number: number): OutputLine {
+function lineOf(
+  task: DemoTask,
+  format: LogFormat,
+  startedAt: number,
+  interval: number,
+  number: number,
+): OutputLine {
   const chance = hash32(task.id, number * 2 + 1)
   const jitter = number === 0 ? 1 : chance % Math.floor(interval * 0.8)
   const atMs = startedAt + number * interval + jitter

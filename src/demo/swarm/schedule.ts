@@ -113,7 +113,9 @@ function hostPorts(service: DemoService): string[] {
 
 /** swarmkit's Pipeline.Explain: the filter that refused most nodes comes first. */
 function explain(refused: ReadonlyMap<Filter, number>): string {
-  const reasons = [...refused].sort((left, right) => right[1] - left[1]).map(([filter, n]) => describeFilter(filter, n))
+  const reasons = [...refused]
+    .sort((left, right) => right[1] - left[1])
+    .map(([filter, n]) => describeFilter(filter, n))
   return reasons.length > 0 ? `no suitable node (${reasons.join('; ')})` : 'no suitable node'
 }
 

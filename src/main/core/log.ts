@@ -51,5 +51,7 @@ function sanitize(key: string, value: unknown, depth: number): unknown {
   }
   if (ArrayBuffer.isView(value)) return `[${value.byteLength} bytes]`
   if (Array.isArray(value)) return value.slice(0, 100).map((each) => sanitize('', each, depth + 1))
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, sanitize(name, each, depth + 1)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [name, sanitize(name, each, depth + 1)]),
+  )
 }

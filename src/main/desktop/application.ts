@@ -56,6 +56,8 @@ export async function openApplication(
     ...application,
     client: localClient(contract, application.handlers, caller),
     serve: (wire, desktopHandlers) =>
-      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, wire, caller, { onInternalError: onFault }),
+      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, wire, caller, {
+        onInternalError: onFault,
+      }),
   }
 }

@@ -84,7 +84,8 @@ describe('a viewer', () => {
     const { client } = await person('viewer')
     const reads = methods.filter(({ method }) => method.kind !== 'command')
     const denied: string[] = []
-    for (const { name } of reads) if ((await callForCode(client, name, {})) === 'access.denied') denied.push(name)
+    for (const { name } of reads)
+      if ((await callForCode(client, name, {})) === 'access.denied') denied.push(name)
     expect(denied).toMatchInlineSnapshot(`
       [
         "connections.found",
@@ -288,10 +289,10 @@ describe('a token for one stack', () => {
       { kind: 'service.edit', service: 'shop_web', changes: [moved] },
     ])
       for (const name of ['actions.preview', 'actions.run'])
-        expect([payload.kind, await callForCode(client, name, { connectionId: demo, action: payload })]).toEqual([
+        expect([
           payload.kind,
-          'access.denied',
-        ])
+          await callForCode(client, name, { connectionId: demo, action: payload }),
+        ]).toEqual([payload.kind, 'access.denied'])
   })
 
   test('does not see the services of other stacks in any list, stream or metric', async () => {
@@ -312,7 +313,9 @@ describe('a token for one stack', () => {
       secrets: await reader.secrets.list(scope),
       configs: await reader.configs.list(scope),
       networks: await Promise.all(
-        (await reader.cluster.networks(scope)).map(({ id }) => reader.networks.get({ ...scope, network: id })),
+        (await reader.cluster.networks(scope)).map(({ id }) =>
+          reader.networks.get({ ...scope, network: id }),
+        ),
       ),
       volumes: await last(reader.volumes.read(scope)),
       figures: await reader.metrics.now({ ...scope, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
@@ -335,7 +338,9 @@ describe('a token for one stack', () => {
     const own = await readEverything(client, token)
     expect(findLeaks(own)).toEqual([])
     const unrestricted = await person('viewer')
-    expect(findLeaks(await readEverything(unrestricted.client, unrestricted.token)).length).toBeGreaterThan(10)
+    expect(findLeaks(await readEverything(unrestricted.client, unrestricted.token)).length).toBeGreaterThan(
+      10,
+    )
     expect(own.stacks).toMatchObject([{ name: 'shop' }])
     expect(JSON.stringify(own.prometheus)).toContain('shop_web')
     for (const list of [own.secrets, own.networks, own.figures.services, own.audit])
@@ -373,10 +378,13 @@ describe('a token for one stack', () => {
       ['automation.run', { id: rule?.id }],
     ] as const
     for (const [method, input] of missing)
-      expect([method, await callForCode(client, method, { ...scope, ...input })]).toEqual([method, 'engine.notFound'])
-    expect(await callForCode(client, 'actions.run', { ...scope, action: { kind: 'stack.remove', stack } })).toBe(
-      'access.denied',
-    )
+      expect([method, await callForCode(client, method, { ...scope, ...input })]).toEqual([
+        method,
+        'engine.notFound',
+      ])
+    expect(
+      await callForCode(client, 'actions.run', { ...scope, action: { kind: 'stack.remove', stack } }),
+    ).toBe('access.denied')
   })
 
   test('can create its stack, but cannot change or read the resources of another', async () => {
@@ -396,7 +404,10 @@ describe('a token for one stack', () => {
     const eu = await person('operator', { clusters: [demo], stacks: ['site_eu'] })
     expect(await deploy(ci, 'site_eu')).toMatchObject({ status: 403, json: { code: 'access.denied' } })
     expect(await deploy(ci, 'site')).toMatchObject({ status: 200, json: { data: { state: 'converged' } } })
-    const rotation = { ...scope, action: { kind: 'secret.rotate', secret: 'both', data: { from: 'generated' } } }
+    const rotation = {
+      ...scope,
+      action: { kind: 'secret.rotate', secret: 'both', data: { from: 'generated' } },
+    }
     expect(await callForCode(ci.client, 'actions.preview', rotation)).toBe('done')
     expect(await deploy(eu, 'site_eu')).toMatchObject({ status: 200 })
     expect(await callForCode(ci.client, 'actions.run', rotation)).toBe('access.denied')

@@ -34,7 +34,11 @@ export interface NodesAndServices {
   readonly nodes: readonly SwarmNode[]
   readonly services: readonly Service[]
 }
-export async function listNodesAndServices(client: Client, connectionId: string, signal: AbortSignal): Promise<NodesAndServices> {
+export async function listNodesAndServices(
+  client: Client,
+  connectionId: string,
+  signal: AbortSignal,
+): Promise<NodesAndServices> {
   const asked = [{ connectionId }, { signal }] as const
   const [nodes, services] = await Promise.all([client.nodes.list(...asked), client.services.list(...asked)])
   return { nodes, services }

@@ -12,7 +12,12 @@ import {
   type AutomationSnapshot,
   type Sample,
 } from './automationMetrics.ts'
-import { listNodesAndServices, readNamedMetrics, type NodesAndServices, type NamedMetrics } from './clusterMetrics.ts'
+import {
+  listNodesAndServices,
+  readNamedMetrics,
+  type NodesAndServices,
+  type NamedMetrics,
+} from './clusterMetrics.ts'
 
 /** One connection's data. Fields are null if the cluster did not respond in time. */
 export interface ScrapeResult {
@@ -31,7 +36,11 @@ export interface ScrapeResult {
 const SCRAPE_TIMEOUT_MS = 8_000
 
 /** Scrapes all saved connections in parallel, or only the given one. An unresponsive one has `swarmdeck_up` 0. */
-export async function scrape(client: Client, connectionId: string | null, signal: AbortSignal): Promise<string> {
+export async function scrape(
+  client: Client,
+  connectionId: string | null,
+  signal: AbortSignal,
+): Promise<string> {
   const list =
     connectionId === null
       ? await client.connections.list(undefined, { signal })
@@ -67,7 +76,9 @@ export async function scrape(client: Client, connectionId: string | null, signal
     summaries.map(async ({ id, ...summary }): Promise<ScrapeResult> => {
       // Statistics are reported even if resource usage is unavailable.
       const shouldRead = read.has(id) && summary.members !== null
-      const metrics = shouldRead ? await readNamedMetrics(client, id, deadline, summary.members).catch(() => null) : null
+      const metrics = shouldRead
+        ? await readNamedMetrics(client, id, deadline, summary.members).catch(() => null)
+        : null
       return { ...summary, metrics }
     }),
   )
@@ -213,7 +224,9 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     gauge(
       'services_by_mode',
       'Services by mode.',
-      metrics(({ services: { replicated, global, jobs } }) => byLabel('mode', { replicated, global, job: jobs })),
+      metrics(({ services: { replicated, global, jobs } }) =>
+        byLabel('mode', { replicated, global, job: jobs }),
+      ),
     ),
     gauge(
       'replicas_desired',

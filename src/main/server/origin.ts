@@ -10,7 +10,11 @@ export const isLoopback = (listen: string): boolean => loopback.has(listen) || l
  * Allows loopback names and the names in `names`, plus any IP address if the server is not bound to loopback.
  * The port is ignored, because a tunnel may use a different one.
  */
-export function isHostAllowed(header: string | undefined, names: ReadonlySet<string>, listen: string): boolean {
+export function isHostAllowed(
+  header: string | undefined,
+  names: ReadonlySet<string>,
+  listen: string,
+): boolean {
   const name = parseHostName(header)
   if (name === null) return false
   if (loopback.has(name) || names.has(name)) return true

@@ -144,11 +144,18 @@ describe('the read handlers', () => {
     await expect(createNodeHandlers().list(unknownConnection, context())).rejects.toMatchObject({
       code: 'connection.notFound',
     })
-    const query = { ...unknownConnection, target: { kind: 'service', id: 'x' }, follow: false, tail: 10 } as const
+    const query = {
+      ...unknownConnection,
+      target: { kind: 'service', id: 'x' },
+      follow: false,
+      tail: 10,
+    } as const
     const noHost = { hostUnlessRefused: () => Promise.reject(new Error('unused')) }
     const log = logsHandlers(clusters, noHost).read(query, context())[Symbol.asyncIterator]()
     await expect(log.next()).rejects.toMatchObject({ code: 'connection.notFound' })
-    await expect(createClusterHandlers().events({ ...unknownConnection, limit: 1 }, context())).rejects.toMatchObject({
+    await expect(
+      createClusterHandlers().events({ ...unknownConnection, limit: 1 }, context()),
+    ).rejects.toMatchObject({
       code: 'connection.notFound',
     })
   })

@@ -14,7 +14,12 @@ import { scrape } from './metrics.ts'
 import { isHostAllowed, isLoopback, isOriginAllowed } from './origin.ts'
 import { handleRestRequest } from './rest/rest.ts'
 import { sendError } from './rest/response.ts'
-import { parseBearerToken, tokensMatch, type TokenStore, type TokenSession } from '../features/people/index.ts'
+import {
+  parseBearerToken,
+  tokensMatch,
+  type TokenStore,
+  type TokenSession,
+} from '../features/people/index.ts'
 import { handleWebhook, parseWebhookPath } from './webhookRoute.ts'
 import { acceptWebSocketTransports, rejectUpgrade } from './webSocketTransport.ts'
 
@@ -50,7 +55,11 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const clientOf = (caller: TokenSession['caller']) =>
     localClient(contract, handlers, { via: 'rest', ...caller }, { onInternalError: onFault })
   const names = new Set([listen.toLowerCase(), hostname().toLowerCase()])
-  const authenticate = (presentedToken: string, request: IncomingMessage, disconnect: () => void): TokenSession | null =>
+  const authenticate = (
+    presentedToken: string,
+    request: IncomingMessage,
+    disconnect: () => void,
+  ): TokenSession | null =>
     tokensMatch(presentedToken, token)
       ? { caller: { user }, leave: () => {} }
       : (options.people?.authenticate(presentedToken, describeClient(request), disconnect) ?? null)
@@ -82,7 +91,8 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
     const needsToken = /^\/(?:metrics$|api(?:\/|$)|create$|remove$)/.test(url.pathname)
     if (!needsToken) return servePage(options, request, response, url.pathname)
     const presentedToken = parseBearerToken(request.headers.authorization)
-    const session = presentedToken === null ? null : authenticate(presentedToken, request, () => request.destroy())
+    const session =
+      presentedToken === null ? null : authenticate(presentedToken, request, () => request.destroy())
     if (session === null) {
       response.setHeader('www-authenticate', 'Bearer')
       return sendError(response, tokenError(presentedToken))

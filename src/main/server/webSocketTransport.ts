@@ -33,10 +33,13 @@ export function acceptWebSocketTransports<Session extends { readonly leave: () =
   return {
     upgrade(request, socket, head) {
       const presentedToken = offeredToken(request.headers['sec-websocket-protocol'])
-      const session = presentedToken === null ? null : authenticate(presentedToken, request, () => socket.destroy())
+      const session =
+        presentedToken === null ? null : authenticate(presentedToken, request, () => socket.destroy())
       if (session === null) return rejectUpgrade(socket, '401 Unauthorized')
       socket.once('close', session.leave)
-      server.handleUpgrade(request, socket, head, (webSocket) => onConnect(createSocketTransport(webSocket), session))
+      server.handleUpgrade(request, socket, head, (webSocket) =>
+        onConnect(createSocketTransport(webSocket), session),
+      )
     },
     close() {
       for (const webSocket of server.clients) webSocket.terminate()

@@ -68,7 +68,10 @@ export const rememberPage = (host: string | null, path: string): void =>
   sessionStorage.setItem(lastPageKey(host), path)
 
 /** Reloads the window so that no state leaks between instances. @param path defaults to the last page visited on that host */
-export function switchHost(host: string | null, path = sessionStorage.getItem(lastPageKey(host)) ?? '/'): void {
+export function switchHost(
+  host: string | null,
+  path = sessionStorage.getItem(lastPageKey(host)) ?? '/',
+): void {
   sessionStorage.setItem(STORAGE_KEY, host ?? '')
   shareChoice(window)
   history.replaceState(null, '', `#${path}`)

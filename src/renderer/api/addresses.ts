@@ -17,22 +17,27 @@ export const address = {
   services: (connectionId: string) => clusterPath(connectionId, 'services'),
   newService: (connectionId: string) => clusterPath(connectionId, 'services', 'new'),
   service: (connectionId: string, service: string, tab?: string) =>
-    tab === undefined ? clusterPath(connectionId, 'services', service) : clusterPath(connectionId, 'services', service, tab),
+    tab === undefined
+      ? clusterPath(connectionId, 'services', service)
+      : clusterPath(connectionId, 'services', service, tab),
   /** @param at the time of the change to show, in epoch milliseconds */
   serviceHistory: (connectionId: string, service: string, at: number) =>
     `${clusterPath(connectionId, 'services', service, 'history')}?at=${at}`,
   /** `task` is a task ID, or a slot number (a node ID for global services) to show that slot's current task. */
   task: (connectionId: string, service: string, task: string, tab?: string) =>
     clusterPath(connectionId, 'services', service, 'tasks', task, ...(tab === undefined ? [] : [tab])),
-  editService: (connectionId: string, service: string) => clusterPath(connectionId, 'services', service, 'edit'),
+  editService: (connectionId: string, service: string) =>
+    clusterPath(connectionId, 'services', service, 'edit'),
   /** The combined logs of several services. */
   logs: (connectionId: string, services: readonly string[]) =>
     `${clusterPath(connectionId, 'logs')}?${new URLSearchParams(services.map((name) => ['service', name])).toString()}`,
   stacks: (connectionId: string) => clusterPath(connectionId, 'stacks'),
   stack: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack),
   stackLogs: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack, 'logs'),
-  stackMetrics: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack, 'metrics'),
-  stackHistory: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack, 'history'),
+  stackMetrics: (connectionId: string, stack: string) =>
+    clusterPath(connectionId, 'stacks', stack, 'metrics'),
+  stackHistory: (connectionId: string, stack: string) =>
+    clusterPath(connectionId, 'stacks', stack, 'history'),
   newStack: (connectionId: string) => clusterPath(connectionId, 'stacks', '+new'),
   /** The template catalog, optionally with a template selected. */
   templates: (connectionId: string, template?: string) =>
@@ -79,4 +84,5 @@ export const address = {
   recovery: (connectionId: string) => clusterPath(connectionId, 'cluster', 'recovery'),
 } as const
 
-const clusterPath = (...segments: readonly string[]): string => `/c/${segments.map(encodeURIComponent).join('/')}`
+const clusterPath = (...segments: readonly string[]): string =>
+  `/c/${segments.map(encodeURIComponent).join('/')}`

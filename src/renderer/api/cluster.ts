@@ -88,9 +88,7 @@ export const useTasksOfNode = (nodeId: string): readonly Task[] =>
   useClusterSelect((state) => state.tasksByNode.get(nodeId) ?? noTasks)
 
 export function serviceOf(state: ClusterSnapshot, reference: string): Service | null {
-  return (
-    state.servicesById.get(reference) ?? state.services.find((each) => each.name === reference) ?? null
-  )
+  return state.servicesById.get(reference) ?? state.services.find((each) => each.name === reference) ?? null
 }
 
 export function nodeOf(state: ClusterSnapshot, reference: string): SwarmNode | null {

@@ -63,7 +63,8 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
       publish()
       onChanges(connectionId, changes)
     },
-    () => (state.shown.services.length > 0 && (!state.synced || state.next !== null) ? LOADING_THROTTLE_MS : 0),
+    () =>
+      state.shown.services.length > 0 && (!state.synced || state.next !== null) ? LOADING_THROTTLE_MS : 0,
   )
   const unsubscribeTransport = wire.subscribe(publish)
 

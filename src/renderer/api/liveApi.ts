@@ -41,7 +41,11 @@ export interface LiveApi {
 }
 
 /** Subscribes to connections and operations immediately, and to clusters on demand. */
-export function createLiveApi(client: Client, wire: LiveValue<TransportStatus>, reconnect: () => void): LiveApi {
+export function createLiveApi(
+  client: Client,
+  wire: LiveValue<TransportStatus>,
+  reconnect: () => void,
+): LiveApi {
   const queryClient = new QueryClient({
     // Requests go to Swarmdeck, usually on this computer. By default, TanStack Query would pause them while the computer is offline.
     defaultOptions: {

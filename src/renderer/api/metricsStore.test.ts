@@ -21,7 +21,10 @@ function fakeBackend() {
       await new Promise((resolve) => setTimeout(resolve, 5_000))
     }
   }
-  return { signals, store: createMetricsStore({ watch, wire: liveValue<TransportStatus>({ state: 'open' }) }) }
+  return {
+    signals,
+    store: createMetricsStore({ watch, wire: liveValue<TransportStatus>({ state: 'open' }) }),
+  }
 }
 
 test('subscribers share one stream, which closes soon after the last one unsubscribes', async () => {

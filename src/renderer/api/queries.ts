@@ -245,7 +245,13 @@ export const loadPreviewQuery = (
   })
 
 /** Roughly one refetch per new data point. */
-const METRICS_REFETCH_MS = { '15m': 10_000, '1h': 30_000, '24h': 60_000, '7d': 300_000, '30d': 600_000 } as const
+const METRICS_REFETCH_MS = {
+  '15m': 10_000,
+  '1h': 30_000,
+  '24h': 60_000,
+  '7d': 300_000,
+  '30d': 600_000,
+} as const
 
 /** The metrics history of a node, service or stack. */
 export const metricsQuery = (

@@ -27,7 +27,11 @@ export function useLatest<T>(open: (signal: AbortSignal) => AsyncIterable<T>): L
         open,
         onItem: (value) => setState({ source: open, value, error: null }),
         onError: (error) =>
-          setState((before) => ({ source: open, value: before.source === open ? before.value : null, error })),
+          setState((before) => ({
+            source: open,
+            value: before.source === open ? before.value : null,
+            error,
+          })),
       }),
     [wire, open],
   )

@@ -36,7 +36,11 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
   const client = useClient()
   const { wire } = useApi()
   const [round, setRound] = useState(0)
-  const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({ reading: null, isReading: true, error: null })
+  const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({
+    reading: null,
+    isReading: true,
+    error: null,
+  })
   const changes = useOperations()
     .filter(
       (each) =>
@@ -50,7 +54,11 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     const stop = new AbortController()
     const onStart = (): void => setState((before) => ({ ...before, isReading: true }))
     const onResult = (next: T): void =>
-      setState(({ reading }) => ({ reading: pickVisibleResult(reading, next), isReading: !next.ended, error: null }))
+      setState(({ reading }) => ({
+        reading: pickVisibleResult(reading, next),
+        isReading: !next.ended,
+        error: null,
+      }))
     const fail = (error: AppErrorData): void => setState((before) => ({ ...before, isReading: false, error }))
     const open = (signal: AbortSignal): AsyncIterable<T> => read(client, signal)
     void runScanLoop({ trigger, wire, read: open, intervalMs, onStart, onResult, fail }, stop.signal)

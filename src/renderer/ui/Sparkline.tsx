@@ -38,7 +38,10 @@ export const Sparkline = memo(function Spark({ points, maxStep, color }: Sparkli
         const to = ((segment.at(-1)?.x ?? 0) * WIDTH_PX).toFixed(1)
         return (
           <g key={index}>
-            <path className={classes.area} d={`M${from} ${HEIGHT_PX}L${line.join('L')}L${to} ${HEIGHT_PX}Z`} />
+            <path
+              className={classes.area}
+              d={`M${from} ${HEIGHT_PX}L${line.join('L')}L${to} ${HEIGHT_PX}Z`}
+            />
             <path className={classes.line} d={`M${line.join('L')}`} vectorEffect="non-scaling-stroke" />
           </g>
         )

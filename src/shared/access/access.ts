@@ -48,7 +48,10 @@ export const formatRequiredRole = (needed: Role): string =>
   needed === 'admin' ? 'This requires the Admin role' : 'This requires the Operator or Admin role'
 
 /** @throws AppError `access.denied`, or `connection.notFound` for a cluster that the token cannot see */
-export function assertAccess({ role: needed = 'viewer', clusters = 'all' }: AccessRequirement, access: Access): void {
+export function assertAccess(
+  { role: needed = 'viewer', clusters = 'all' }: AccessRequirement,
+  access: Access,
+): void {
   if (!mayAct(access.role, needed))
     throw new AppError('access.denied', `${formatRequiredRole(needed)}.`, { details: { role: needed } })
   if (access.clusters === null || clusters === 'none') return

@@ -24,7 +24,10 @@ const secretPatterns: readonly RegExp[] = [
   /^((?!mailto:|sips?:|xmpp:|acct:)[^\s:@/]+:)[^\s/@]+(?=@(?!sha\d+:)[\w.-]+(?::\d+)?(?:[/?]|$))/gi,
   // `Password=…;`, `?password=…`, `"password": "…"`, `--password=…`, `--password …`, `PASSWORD '…'`
   new RegExp(String.raw`(${nameSuffixPattern}\\?["']?\s*[=:]\s*\\?)${valuePattern}`, 'gi'),
-  new RegExp(String.raw`((?:^|[\s"'])--?[\w-]*${nameSuffixPattern}["']?(?:\s+|,\s*))(?!["']?-)${valuePattern}`, 'gi'),
+  new RegExp(
+    String.raw`((?:^|[\s"'])--?[\w-]*${nameSuffixPattern}["']?(?:\s+|,\s*))(?!["']?-)${valuePattern}`,
+    'gi',
+  ),
   /(\b(?:password|identified by)\s+)'[^']+'/gi,
   /([?&;](?:key|sig|signature|x-amz-signature)=)[^\s"'&;]+/gi,
   // `Authorization: Basic …`, registry credentials in JSON, and htpasswd hashes

@@ -21,7 +21,8 @@ export const mergeStackResources = (each: readonly StackResources[]): StackResou
   each.includes(null) ? null : each.flatMap((one) => one ?? [])
 
 /** Derives the service from a task name such as `shop_api.3`. */
-export const serviceOfTask = (name: string): StackResource[] => toStackResources('service', name.replace(/\..*/, ''))
+export const serviceOfTask = (name: string): StackResource[] =>
+  toStackResources('service', name.replace(/\..*/, ''))
 
 /** The stacks that a token is limited to. */
 export interface OwnStacks {
@@ -30,7 +31,12 @@ export interface OwnStacks {
    * Looks up the owners in the cluster. A resource shared with other stacks can be viewed but not changed.
    * @throws AppError `engine.notFound` for a resource that the token cannot see, or `access.denied`
    */
-  check(connectionId: string | null, resources: readonly StackResource[], mode: AccessMode, signal: AbortSignal): Promise<void>
+  check(
+    connectionId: string | null,
+    resources: readonly StackResource[],
+    mode: AccessMode,
+    signal: AbortSignal,
+  ): Promise<void>
   /** Filters history lists without querying the cluster. Deleted resources are matched by name. */
   has(connectionId: string | null, resources: StackResources): boolean
 }
@@ -47,7 +53,9 @@ export function canUseResource(
   owners: readonly { readonly stack: string | null }[],
   mode: AccessMode,
 ): boolean {
-  return owners.some((each) => isIn(scope, each)) && (mode === 'see' || owners.every((each) => isIn(scope, each)))
+  return (
+    owners.some((each) => isIn(scope, each)) && (mode === 'see' || owners.every((each) => isIn(scope, each)))
+  )
 }
 
 /** The stack that created a resource, if any, and the services that use it. */

@@ -15,8 +15,12 @@ describe('swarm actions', () => {
       clause: 'join the swarm at 10.0.0.11:2377',
       target: { kind: 'cluster', id: null, name: 'swarm' },
     })
-    expect(getActionLabels(parseAction({ kind: 'swarm.autolock', on: false })).title).toBe('Turning autolock off')
-    expect(getActionLabels(parseAction({ kind: 'swarm.leave', force: true })).clause).toBe('leave the swarm by force')
+    expect(getActionLabels(parseAction({ kind: 'swarm.autolock', on: false })).title).toBe(
+      'Turning autolock off',
+    )
+    expect(getActionLabels(parseAction({ kind: 'swarm.leave', force: true })).clause).toBe(
+      'leave the swarm by force',
+    )
     expect(getActionLabels(parseAction({ kind: 'swarm.unlock' })).clause).toBe('unlock with the stored key')
   })
 

@@ -34,7 +34,8 @@ const defaultListen = '0.0.0.0:2377'
 export const maskedToken = 'SWMTKN-1-…'
 
 /** The target is generic because the swarm's ID and name are unknown until Docker responds. */
-const describeSwarmAction = (title: string, clause: string): ActionLabels => labelsFor('cluster')('swarm', title, clause)
+const describeSwarmAction = (title: string, clause: string): ActionLabels =>
+  labelsFor('cluster')('swarm', title, clause)
 const withoutKey = <T extends { readonly key?: string | undefined }>(request: T): T =>
   request.key === undefined ? request : { ...request, key: 'SWMKEY-1-…' }
 
@@ -81,7 +82,8 @@ export const initSwarm = describeAction(
   {
     role: 'admin',
     verb: () => 'Create',
-    labels: ({ advertiseAddr }) => describeSwarmAction('Creating a swarm', `create a swarm at ${advertiseAddr}`),
+    labels: ({ advertiseAddr }) =>
+      describeSwarmAction('Creating a swarm', `create a swarm at ${advertiseAddr}`),
     commands: (action) => [
       shellLine([
         'docker',
@@ -192,7 +194,10 @@ export const addMachines = describeAction(
     role: 'admin',
     verb: () => 'Add servers to',
     labels: ({ machines }) =>
-      describeSwarmAction(`Setting up ${machineNames(machines)}`, `add ${machineNames(machines)} to the swarm`),
+      describeSwarmAction(
+        `Setting up ${machineNames(machines)}`,
+        `add ${machineNames(machines)} to the swarm`,
+      ),
     commands: ({ machines }) =>
       machines.flatMap(({ name, address }) => [
         `# on ${name}`,
@@ -208,7 +213,10 @@ export const removeMachines = describeAction(
     role: 'admin',
     verb: () => 'Remove servers from',
     labels: ({ machines }) =>
-      describeSwarmAction(`Removing ${machineNames(machines)}`, `remove ${machineNames(machines)} from the swarm`),
+      describeSwarmAction(
+        `Removing ${machineNames(machines)}`,
+        `remove ${machineNames(machines)} from the swarm`,
+      ),
     commands: ({ machines }) =>
       machines.toReversed().flatMap(({ name }) => [`# on ${name}`, 'docker swarm leave --force']),
   },
@@ -224,7 +232,9 @@ export const leaveSwarm = describeAction(
   }),
   {
     role: 'admin',
-    offers: [{ on: 'cluster', label: 'Leave the swarm', toAction: () => ({ kind: 'swarm.leave', force: true }) }],
+    offers: [
+      { on: 'cluster', label: 'Leave the swarm', toAction: () => ({ kind: 'swarm.leave', force: true }) },
+    ],
     verb: () => 'Leave',
     labels: ({ force }) =>
       describeSwarmAction('Leaving the swarm', force ? 'leave the swarm by force' : 'leave the swarm'),
@@ -238,7 +248,10 @@ export const unlockSwarm = describeAction(
   {
     verb: () => 'Unlock',
     labels: ({ key }) =>
-      describeSwarmAction('Unlocking the swarm', key === undefined ? 'unlock with the stored key' : 'unlock with a key'),
+      describeSwarmAction(
+        'Unlocking the swarm',
+        key === undefined ? 'unlock with the stored key' : 'unlock with a key',
+      ),
     // The command prompts for the key.
     commands: () => ['docker swarm unlock'],
     withoutSecrets: withoutKey,
@@ -318,7 +331,8 @@ export const rotateToken = describeAction(
       },
     ],
     verb: () => 'Rotate a join token of',
-    labels: ({ role }) => describeSwarmAction(`Rotating the ${role} join token`, `rotate the ${role} join token`),
+    labels: ({ role }) =>
+      describeSwarmAction(`Rotating the ${role} join token`, `rotate the ${role} join token`),
     commands: ({ role }) => [`docker swarm join-token --rotate ${role}`],
   },
 )
@@ -395,7 +409,10 @@ export const startEngine = describeAction(
       clause: `${restart === true ? 'restart' : 'start'} Docker`,
       target: { kind: 'node', id: node, name },
     }),
-    commands: ({ name, restart }) => [`# on ${name}`, restart === true ? restartEngineCommand : startEngineCommand],
+    commands: ({ name, restart }) => [
+      `# on ${name}`,
+      restart === true ? restartEngineCommand : startEngineCommand,
+    ],
   },
 )
 
@@ -409,7 +426,10 @@ export const renewAddress = describeAction(
     role: 'admin',
     verb: () => 'Renew the address of',
     labels: ({ node }) =>
-      describeSwarmAction(`Renewing the address of ${node}`, `renew the address of ${node} among the managers`),
+      describeSwarmAction(
+        `Renewing the address of ${node}`,
+        `renew the address of ${node} among the managers`,
+      ),
     commands: ({ node }) => [
       '# on another manager',
       shellLine(['docker', 'node', 'demote', node]),

@@ -78,7 +78,9 @@ type DescriptionOf<Schema extends AnyAction> = ActionDescription<z.infer<Schema>
 /** Defines an action kind. Its preview and execution are in `features/operations/registry.ts`. */
 export function describeAction<Schema extends AnyAction>(
   schema: Schema,
-  description: NoInfer<Pick<DescriptionOf<Schema>, 'verb' | 'labels' | 'commands'> & Partial<DescriptionOf<Schema>>>,
+  description: NoInfer<
+    Pick<DescriptionOf<Schema>, 'verb' | 'labels' | 'commands'> & Partial<DescriptionOf<Schema>>
+  >,
 ): { readonly schema: Schema } & DescriptionOf<Schema> {
   const withoutSecrets = (request: z.infer<Schema>) => description.withoutSecrets?.(request) ?? request
   return { schema, forAudit: withoutSecrets, ...description, withoutSecrets }

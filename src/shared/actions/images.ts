@@ -108,7 +108,8 @@ export const buildImage = describeAction(
   }),
   {
     verb: () => 'Build',
-    labels: ({ image, push }) => labelsFor('image')(image, `Building ${image}`, push ? 'build and push' : 'build'),
+    labels: ({ image, push }) =>
+      labelsFor('image')(image, `Building ${image}`, push ? 'build and push' : 'build'),
     commands: ({ image, dockerfile, target, args, secrets, push }) => [
       shellLine([
         'docker',

@@ -136,7 +136,8 @@ export const mayRepeat = (input: ActionInput): boolean => getDescription(input).
 export const storesSecretsInRule = (input: ActionInput): boolean =>
   getDescription(input).storesSecretsInRule === true
 
-export const getRequiredRole = (input: Pick<ActionInput, 'kind'>): Role => getDescription(input).role ?? 'operator'
+export const getRequiredRole = (input: Pick<ActionInput, 'kind'>): Role =>
+  getDescription(input).role ?? 'operator'
 
 export const getRequiredAccess = (actions: readonly Pick<ActionInput, 'kind'>[]): AccessRequirement => ({
   role: highestRole(actions.map(getRequiredRole)),

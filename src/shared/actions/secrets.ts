@@ -86,7 +86,11 @@ const describeRemove = (kind: Kind, names: readonly string[]): ActionLabels => {
 }
 
 export const createSecret = describeAction(
-  z.object({ kind: z.literal('secret.create'), ...createFields, driver: z.string().trim().min(1).optional() }),
+  z.object({
+    kind: z.literal('secret.create'),
+    ...createFields,
+    driver: z.string().trim().min(1).optional(),
+  }),
   {
     verb: () => 'Create',
     labels: ({ name }) => describeCreate('secret', name),
@@ -97,7 +101,8 @@ export const createSecret = describeAction(
 export const rotateSecret = describeAction(
   z.object({ kind: z.literal('secret.rotate'), secret: reference, ...rotateFields }),
   {
-    resources: ({ secret, data }) => toStackResources('secret', secret, ...(data.from === 'version' ? [data.name] : [])),
+    resources: ({ secret, data }) =>
+      toStackResources('secret', secret, ...(data.from === 'version' ? [data.name] : [])),
     verb: () => 'Rotate',
     labels: ({ secret }) => describeRotate('secret', secret),
     commands: ({ secret }) => rotateCommands('secret', secret),
@@ -113,12 +118,15 @@ export const labelSecret = describeAction(
     commands: noCommand,
   },
 )
-export const removeSecrets = describeAction(z.object({ kind: z.literal('secret.remove'), secrets: references }), {
-  resources: ({ secrets }) => toStackResources('secret', ...secrets),
-  verb: () => 'Remove',
-  labels: ({ secrets }) => describeRemove('secret', secrets),
-  commands: ({ secrets }) => [shellLine(['docker', 'secret', 'rm', ...secrets])],
-})
+export const removeSecrets = describeAction(
+  z.object({ kind: z.literal('secret.remove'), secrets: references }),
+  {
+    resources: ({ secrets }) => toStackResources('secret', ...secrets),
+    verb: () => 'Remove',
+    labels: ({ secrets }) => describeRemove('secret', secrets),
+    commands: ({ secrets }) => [shellLine(['docker', 'secret', 'rm', ...secrets])],
+  },
+)
 
 export const createConfig = describeAction(z.object({ kind: z.literal('config.create'), ...createFields }), {
   verb: () => 'Create',
@@ -129,7 +137,8 @@ export const createConfig = describeAction(z.object({ kind: z.literal('config.cr
 export const rotateConfig = describeAction(
   z.object({ kind: z.literal('config.rotate'), config: reference, ...rotateFields }),
   {
-    resources: ({ config, data }) => toStackResources('config', config, ...(data.from === 'version' ? [data.name] : [])),
+    resources: ({ config, data }) =>
+      toStackResources('config', config, ...(data.from === 'version' ? [data.name] : [])),
     verb: () => 'Rotate',
     labels: ({ config }) => describeRotate('config', config),
     commands: ({ config }) => rotateCommands('config', config),
@@ -145,9 +154,12 @@ export const labelConfig = describeAction(
     commands: noCommand,
   },
 )
-export const removeConfigs = describeAction(z.object({ kind: z.literal('config.remove'), configs: references }), {
-  resources: ({ configs }) => toStackResources('config', ...configs),
-  verb: () => 'Remove',
-  labels: ({ configs }) => describeRemove('config', configs),
-  commands: ({ configs }) => [shellLine(['docker', 'config', 'rm', ...configs])],
-})
+export const removeConfigs = describeAction(
+  z.object({ kind: z.literal('config.remove'), configs: references }),
+  {
+    resources: ({ configs }) => toStackResources('config', ...configs),
+    verb: () => 'Remove',
+    labels: ({ configs }) => describeRemove('config', configs),
+    commands: ({ configs }) => [shellLine(['docker', 'config', 'rm', ...configs])],
+  },
+)

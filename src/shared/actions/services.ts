@@ -91,7 +91,11 @@ export const changeImage = describeAction(
     labels: ({ service, image, newest }) =>
       newest === undefined
         ? onService(service, `Updating ${service} to ${shortImage(image)}`, `update to ${image}`)
-        : onService(service, `Updating ${service} to ${NEWEST_LABELS[newest]}`, `update to ${NEWEST_LABELS[newest]}`),
+        : onService(
+            service,
+            `Updating ${service} to ${NEWEST_LABELS[newest]}`,
+            `update to ${NEWEST_LABELS[newest]}`,
+          ),
     commands: ({ service, image, withRegistryAuth }) => {
       const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
       return [shellLine(['docker', 'service', 'update', '--image', image, ...authFlags, service])]
@@ -130,7 +134,8 @@ export const editService = describeAction(
     acceptDataLoss,
   }),
   {
-    resources: ({ service, changes }) => (changes.some(movesToOtherStack) ? null : toStackResources('service', service)),
+    resources: ({ service, changes }) =>
+      changes.some(movesToOtherStack) ? null : toStackResources('service', service),
     verb: () => 'Update',
     labels: ({ service, changes }) => {
       const fields = [
@@ -181,7 +186,8 @@ export const rollBackService = describeAction(
         on: 'service',
         label: 'Roll back',
         keywords: 'rollback revert undo previous',
-        toAction: ({ name, canRollBack }) => (canRollBack ? { kind: 'service.rollback', service: name } : null),
+        toAction: ({ name, canRollBack }) =>
+          canRollBack ? { kind: 'service.rollback', service: name } : null,
       },
     ],
     resources: ({ service }) => toStackResources('service', service),

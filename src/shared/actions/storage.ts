@@ -36,7 +36,12 @@ const withoutPasswords = <T extends { readonly options: Record<string, string> }
   options: maskOptions(request.options),
 })
 
-const volumeCreateCommand = (volume: { name: string; driver: string; options: Options; labels: Options }): string =>
+const volumeCreateCommand = (volume: {
+  name: string
+  driver: string
+  options: Options
+  labels: Options
+}): string =>
   shellLine([
     'docker',
     'volume',
@@ -179,6 +184,8 @@ export const unmountVolume = describeAction(
         `Unmounting ${action.target} from ${action.service}`,
         `remove the mount at ${action.target}`,
       ),
-    commands: (action) => [shellLine(['docker', 'service', 'update', '--mount-rm', action.target, action.service])],
+    commands: (action) => [
+      shellLine(['docker', 'service', 'update', '--mount-rm', action.target, action.service]),
+    ],
   },
 )

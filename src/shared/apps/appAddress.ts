@@ -37,7 +37,8 @@ export type AppAddress = z.infer<typeof appAddress>
 export const routerLabelPrefix = (app: string): string => `traefik.http.routers.${app}`
 export const middlewareLabelPrefix = (app: string): string => `traefik.http.middlewares.${app}`
 export const basicAuthKey = (app: string): string => `${middlewareLabelPrefix(app)}-login.basicauth.users`
-const headerKey = (app: string): string => `${middlewareLabelPrefix(app)}-headers.headers.customresponseheaders.`
+const headerKey = (app: string): string =>
+  `${middlewareLabelPrefix(app)}-headers.headers.customresponseheaders.`
 
 export function toRouterRule({ domains, path }: Pick<AppAddress, 'domains' | 'path'>): string {
   const hosts = domains.map((domain) => `Host(\`${domain}\`)`).join(' || ')
@@ -59,8 +60,14 @@ export function middlewareLabels(
     value,
   ])
   return {
-    labels: { ...(credentials === '' ? {} : { [basicAuthKey(app)]: credentials }), ...Object.fromEntries(added) },
-    names: [...(credentials === '' ? [] : [`${app}-login`]), ...(added.length === 0 ? [] : [`${app}-headers`])],
+    labels: {
+      ...(credentials === '' ? {} : { [basicAuthKey(app)]: credentials }),
+      ...Object.fromEntries(added),
+    },
+    names: [
+      ...(credentials === '' ? [] : [`${app}-login`]),
+      ...(added.length === 0 ? [] : [`${app}-headers`]),
+    ],
   }
 }
 

@@ -38,7 +38,9 @@ it('gives every branch a unique, valid name and domain', () => {
 
 it('matches patterns against the whole branch name', () => {
   const matching = (pattern: string) =>
-    ['fix', 'fix/a', 'hotfix/a', 'fix/a/b', 'v1.x', 'v1-x'].filter((branch) => matchesAnyPattern([pattern], branch))
+    ['fix', 'fix/a', 'hotfix/a', 'fix/a/b', 'v1.x', 'v1-x'].filter((branch) =>
+      matchesAnyPattern([pattern], branch),
+    )
   expect(['fix', 'fix/*', '*/a', 'v*.x', 'fix*fix'].map(matching)).toEqual([
     ['fix'],
     ['fix/a', 'fix/a/b'],

@@ -8,8 +8,11 @@ import type { Service } from '../model/service.ts'
 type Labels = Readonly<Record<string, string>>
 
 const markKey = 'swarmdeck.app.preview'
-export const readPreviewMark = (labels: Labels): PreviewMark | null => parseJsonLabel(previewMark, labels[markKey])
-export const toPreviewMarkLabel = (mark: PreviewMark): Record<string, string> => ({ [markKey]: JSON.stringify(mark) })
+export const readPreviewMark = (labels: Labels): PreviewMark | null =>
+  parseJsonLabel(previewMark, labels[markKey])
+export const toPreviewMarkLabel = (mark: PreviewMark): Record<string, string> => ({
+  [markKey]: JSON.stringify(mark),
+})
 
 const settingsKey = 'swarmdeck.app.previews'
 export const readPreviewSettings = (labels: Labels): PreviewSettings =>
@@ -21,7 +24,8 @@ export const previewSettingsLabel = (settings: PreviewSettings): Record<string, 
 const dismissedKey = 'swarmdeck.app.dismissed'
 const MAX_DISMISSED_PREVIEWS = 50
 /** `BRANCH COMMIT` of manually removed previews. Only a new commit recreates them automatically. */
-const readDismissed = (labels: Labels): string[] => parseJsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
+const readDismissed = (labels: Labels): string[] =>
+  parseJsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
 export const isDismissed = (labels: Labels, branch: string, commit: string): boolean =>
   readDismissed(labels).includes(`${branch} ${commit.slice(0, 12)}`)
 export const dismissedLabel = (labels: Labels, branch: string, commit: string): Record<string, string> => ({
@@ -116,7 +120,8 @@ export function previewNames(
   return toNames([short, shortHash(`${of} ${originOf(mark)}`)].filter((part) => part !== '').join('-'))
 }
 
-const truncate = (text: string, maxLength: number): string => text.slice(0, maxLength).replaceAll(/^[-_]+|[-_]+$/g, '')
+const truncate = (text: string, maxLength: number): string =>
+  text.slice(0, maxLength).replaceAll(/^[-_]+|[-_]+$/g, '')
 
 /** Six hexadecimal digits. */
 function shortHash(text: string): string {

@@ -165,7 +165,10 @@ export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode
       grows: record.grows,
       errorsBefore: record.errorsBefore,
       wentBack: record.wentBack,
-      percent: currentWeight + canaryWeight === 0 ? 0 : Math.round((100 * canaryWeight) / (currentWeight + canaryWeight)),
+      percent:
+        currentWeight + canaryWeight === 0
+          ? 0
+          : Math.round((100 * canaryWeight) / (currentWeight + canaryWeight)),
       running: service.running,
       desired: service.desired,
     }

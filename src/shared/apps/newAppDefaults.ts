@@ -26,7 +26,10 @@ export const volumesFor = (
   paths.map((path, index) => ({ name: `${app}-data${index === 0 ? '' : index + 1}`, path }))
 
 /** Returns `APP.DOMAIN`, or an empty string if Traefik has no base domain for apps. */
-export function defaultDomain(app: string, services: ReadonlyArray<Pick<Service, 'image' | 'labels'>>): string {
+export function defaultDomain(
+  app: string,
+  services: ReadonlyArray<Pick<Service, 'image' | 'labels'>>,
+): string {
   const traefik = services.find(({ image }) => isTraefik(image))
   const parent = traefik === undefined ? '' : (readProxySettings(traefik.labels)?.domain ?? '')
   return parent === '' || app === '' ? '' : `${app}.${parent}`

@@ -89,7 +89,8 @@ const desiredArgs = (args: readonly string[], settings: ProxySettings): string[]
 /** Applies new settings and preserves manually added arguments. */
 export function updateProxyArgs(args: readonly string[], settings: ProxySettings): string[] {
   const managed = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
-  const isManaged = (arg: string): boolean => managed.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
+  const isManaged = (arg: string): boolean =>
+    managed.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
   return [...desiredArgs(args, settings), ...args.filter((arg) => !isManaged(arg))]
 }
 

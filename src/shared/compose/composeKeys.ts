@@ -21,12 +21,19 @@ export const topLevelKeys: readonly ComposeKey[] = [
   key('version', text, 'The file format version, in quotes. Version 3.8 works with nearly every swarm.'),
   key(
     'services',
-    section(map(serviceKeys, { extensions: EXTENSIONS_SINCE_MINOR }), 'A service, which runs one or more tasks from the same image.'),
+    section(
+      map(serviceKeys, { extensions: EXTENSIONS_SINCE_MINOR }),
+      'A service, which runs one or more tasks from the same image.',
+    ),
     'The services of the stack.',
   ),
   key(
     'networks',
-    section(nullable(map(networkKeys, { extensions: EXTENSIONS_SINCE_MINOR })), 'A network of the stack.', false),
+    section(
+      nullable(map(networkKeys, { extensions: EXTENSIONS_SINCE_MINOR })),
+      'A network of the stack.',
+      false,
+    ),
     'The networks that services join.',
   ),
   key(

@@ -52,7 +52,9 @@ export const networkKeys: readonly ComposeKey[] = [
   key('labels', listOrMap, 'Labels of the network.'),
 ]
 
-const segments = list(map([key('segments', listOrMap, 'Topology segments, such as zone.')], { allowsUnknownSince: 0 }))
+const segments = list(
+  map([key('segments', listOrMap, 'Topology segments, such as zone.')], { allowsUnknownSince: 0 }),
+)
 
 const clusterSpec = map(
   [
@@ -66,7 +68,11 @@ const clusterSpec = map(
             suggested('single', 'multi'),
             'Whether one node or several nodes can use the volume at a time.',
           ),
-          key('sharing', suggested('none', 'readonly', 'onewriter', 'all'), 'How tasks can share the volume.'),
+          key(
+            'sharing',
+            suggested('none', 'readonly', 'onewriter', 'all'),
+            'How tasks can share the volume.',
+          ),
           key('block_volume', map([], { allowsUnknownSince: 0 }), 'Uses the volume as a block device.'),
           key(
             'mount_volume',

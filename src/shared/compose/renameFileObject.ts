@@ -6,7 +6,10 @@ import type { NewObjectName, StackSource } from '../model/stack.ts'
  * Edits the last merged file that declares the object and leaves all other text unchanged. Returns null if the
  * user has to rename it manually, because the name contains a variable or the version does not support `name`.
  */
-export function renameFileObject(source: StackSource, { kind, key, name }: NewObjectName): StackSource | null {
+export function renameFileObject(
+  source: StackSource,
+  { kind, key, name }: NewObjectName,
+): StackSource | null {
   for (const path of source.compose.toReversed()) {
     const text = source.files.find((file) => file.path === path)?.text ?? ''
     const document = parseDocument(text, { schema: 'failsafe' })

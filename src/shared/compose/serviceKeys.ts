@@ -66,13 +66,22 @@ export const serviceKeys: readonly ComposeKey[] = [
   key('env_file', textOrTexts, 'Files with environment variables. Values under environment take precedence.'),
   key('ports', ports, 'Ports to publish on the nodes.'),
   key('volumes', mounts, 'Volumes and folders that are mounted into the container.'),
-  key('networks', serviceNetworks, 'Networks that the service joins. Defaults to the stack’s default network.'),
+  key(
+    'networks',
+    serviceNetworks,
+    'Networks that the service joins. Defaults to the stack’s default network.',
+  ),
   key('secrets', objectReferences('secret', '/run/secrets'), 'Secrets to mount as files in the container.', {
     since: 1,
   }),
-  key('configs', objectReferences('config', 'the root folder'), 'Configs to mount as files in the container.', {
-    since: 3,
-  }),
+  key(
+    'configs',
+    objectReferences('config', 'the root folder'),
+    'Configs to mount as files in the container.',
+    {
+      since: 3,
+    },
+  ),
   key('healthcheck', healthcheck, 'How Docker checks whether a container is healthy.'),
   key('labels', listOrMap, 'Container labels. For service labels, use deploy.labels.'),
   key('logging', logging, 'Where the container’s output goes.'),

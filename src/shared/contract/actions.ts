@@ -54,7 +54,9 @@ export const actionsContract = {
       stacks: {
         show: (change, own) => ({
           ...change,
-          operations: change.operations.filter((each) => own.has(each.connectionId, getAffectedResources([each.action]))),
+          operations: change.operations.filter((each) =>
+            own.has(each.connectionId, getAffectedResources([each.action])),
+          ),
         }),
       },
     },

@@ -130,7 +130,9 @@ export const automationContract = {
     },
     stacks: {
       about: ({ id, to }) =>
-        to.when?.kind === 'alert' || getAffectedResources(to.actions ?? []) === null ? null : toStackResources('rule', id),
+        to.when?.kind === 'alert' || getAffectedResources(to.actions ?? []) === null
+          ? null
+          : toStackResources('rule', id),
     },
   }),
   /** Errors: `engine.notFound` */

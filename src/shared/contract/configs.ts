@@ -13,5 +13,7 @@ export const configsContract = {
   get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
   /** Emits the full list whenever a config, or a service that may use one, changes. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
-  read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), { stacks: scopedByField('config') }),
+  read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), {
+    stacks: scopedByField('config'),
+  }),
 }

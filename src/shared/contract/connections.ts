@@ -32,7 +32,8 @@ const asSeenBy = (each: Connection, { role, stacks }: Access): Connection => ({
 export const connectionsContract = {
   list: query(z.void(), z.array(connection), {
     clusters: 'none',
-    show: (all, access) => all.filter(({ id }) => canSeeCluster(access, id)).map((each) => asSeenBy(each, access)),
+    show: (all, access) =>
+      all.filter(({ id }) => canSeeCluster(access, id)).map((each) => asSeenBy(each, access)),
     stacks: stackIndependent,
   }),
   get: query(byId, connection, { ...connectionAccess, show: asSeenBy, stacks: stackIndependent }),

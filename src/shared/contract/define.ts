@@ -20,12 +20,14 @@ interface StackOutputRule<I extends Schema, O extends Schema> {
   show(response: z.output<O>, scope: OwnStacks, input: z.output<I>): z.output<O>
 }
 /** Defines who may call a method, and which parts of the response a token may see. */
-export interface Rules<I extends Schema = Schema, O extends Schema = Schema> extends AccessRequirement, Needs<I> {
+export interface Rules<I extends Schema = Schema, O extends Schema = Schema>
+  extends AccessRequirement, Needs<I> {
   /** Filters a response that covers several clusters or that some roles may see only in part. */
   show?(response: z.output<O>, access: Access): z.output<O>
   /** Access for stack-scoped tokens, which are rejected if this is omitted. `stackRules.ts` has common rules. */
   readonly stacks?:
-    (StackInputRule<I> & Partial<StackOutputRule<I, O>>) | (Partial<StackInputRule<I>> & StackOutputRule<I, O>)
+    | (StackInputRule<I> & Partial<StackOutputRule<I, O>>)
+    | (Partial<StackInputRule<I>> & StackOutputRule<I, O>)
 }
 
 export interface Query<I extends Schema = Schema, O extends Schema = Schema> {

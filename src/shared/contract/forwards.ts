@@ -26,7 +26,9 @@ export const forwardsContract = {
    * Errors: `connection.readOnly`, `engine.notFound`, `host.noShell` if the node is not connected over SSH,
    * `input.invalid` if the local port is in use.
    */
-  open: command(onTask.extend({ port, localPort: port.optional() }), portForward, { stacks: scopedByField('task') }),
+  open: command(onTask.extend({ port, localPort: port.optional() }), portForward, {
+    stacks: scopedByField('task'),
+  }),
   close: command(z.object({ id: z.string().min(1) }), z.void(), {
     needs: ({ id }, find) => find('forward', [id]),
     stacks: scopedById('forward'),

@@ -1,6 +1,13 @@
 // Common access rules for stack-scoped tokens (`Rules.stacks`).
 import type { SwarmObject } from '../model/swarmObject.ts'
-import { isIn, canUseResource, ownersByBase, toStackResources, type OwnStacks, type StackResource } from '../access/stackScope.ts'
+import {
+  isIn,
+  canUseResource,
+  ownersByBase,
+  toStackResources,
+  type OwnStacks,
+  type StackResource,
+} from '../access/stackScope.ts'
 
 interface OnConnection {
   readonly connectionId: string

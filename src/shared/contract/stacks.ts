@@ -81,7 +81,10 @@ export const stacksContract = {
       resolveImage: resolveImage.default('always'),
     }),
     stackPlan,
-    { role: 'operator', stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] } },
+    {
+      role: 'operator',
+      stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
+    },
   ),
   /**
    * Plans a redeploy of a revision with its variables, which are never sent to the UI. `resolveImage` defaults to

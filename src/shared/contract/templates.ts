@@ -1,13 +1,7 @@
 // Stack templates, both built in and from added catalogs.
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
-import {
-  catalog,
-  catalogSource,
-  stackFirstVisit,
-  templateAnswers,
-  templateEntry,
-} from '../model/template.ts'
+import { catalog, catalogSource, stackFirstVisit, templateAnswers, templateEntry } from '../model/template.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
 import { scopedByField, stackIndependent } from './stackRules.ts'

@@ -9,7 +9,9 @@ export const splitWords = (text: string): string[] =>
 
 /** For `sh -c SCRIPT`, the words of the script. Otherwise the command itself. */
 export function commandWords(command: readonly string[]): readonly string[] {
-  const flag = command.findIndex((word, index) => /^-\w*c$/.test(word) && command.slice(0, index).some(isShell))
+  const flag = command.findIndex(
+    (word, index) => /^-\w*c$/.test(word) && command.slice(0, index).some(isShell),
+  )
   return flag === -1 ? command : command.slice(flag + 1).flatMap(splitWords)
 }
 

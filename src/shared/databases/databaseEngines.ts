@@ -96,7 +96,8 @@ export function findUpgradeProblem(engine: DatabaseEngine, from: string, to: str
   if (toMajor === null) return missingVersionMessage(engine)
   if (fromMajor === null) return null
   const { title } = engines[engine]
-  if (byName(toMajor, fromMajor) < 0) return `${title} ${toMajor} is older than ${fromMajor}, and may not load its dump.`
+  if (byName(toMajor, fromMajor) < 0)
+    return `${title} ${toMajor} is older than ${fromMajor}, and may not load its dump.`
   const next = `${parseInt(fromMajor, 10) + 1}.0`
   return engine === 'mongodb' && byName(toMajor, next) > 0
     ? `${title} must be upgraded one major version at a time. Upgrade to ${next} first.`

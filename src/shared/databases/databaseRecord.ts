@@ -35,7 +35,8 @@ const databaseRecordSchema = z.object({
 })
 export type DatabaseRecord = z.infer<typeof databaseRecordSchema>
 
-export const readDatabaseRecord = (labels: Labels): DatabaseRecord | null => parseJsonLabel(databaseRecordSchema, labels[databaseLabelKey])
+export const readDatabaseRecord = (labels: Labels): DatabaseRecord | null =>
+  parseJsonLabel(databaseRecordSchema, labels[databaseLabelKey])
 export const databaseLabel = (database: DatabaseRecord): Record<string, string> => ({
   [databaseLabelKey]: JSON.stringify(database),
 })
@@ -49,7 +50,8 @@ const retainedDatabaseSchema = z.object({
 })
 /** Stored on the password secret when a database is removed but its data is kept. The data needs that password. */
 export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
-export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null => parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])
+export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null =>
+  parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])
 export const toRetainedLabel = (database: RetainedDatabase): Record<string, string> => ({
   [retainedLabelKey]: JSON.stringify(database),
 })
@@ -97,8 +99,10 @@ export function connectionVariables(name: string, access: Access, password: stri
 
 export const variableNames = (access: Access): string[] => Object.keys(connectionVariables('', access, ''))
 
-export const sharesNetwork = (service: Pick<Service, 'networks'>, database: Pick<Service, 'networks'>): boolean =>
-  service.networks.some((id) => database.networks.includes(id))
+export const sharesNetwork = (
+  service: Pick<Service, 'networks'>,
+  database: Pick<Service, 'networks'>,
+): boolean => service.networks.some((id) => database.networks.includes(id))
 
 /**
  * Names of the resources that an app gets from its databases. A database's network is named after its service.
@@ -129,7 +133,10 @@ export function findPinnedNode(
  * Returns the nodes that accept tasks, with the most free disk space first.
  * @param free bytes by node ID, for nodes that have metrics
  */
-export const sortNodesByFreeSpace = (nodes: Iterable<SwarmNode>, free: ReadonlyMap<string, number>): SwarmNode[] =>
+export const sortNodesByFreeSpace = (
+  nodes: Iterable<SwarmNode>,
+  free: ReadonlyMap<string, number>,
+): SwarmNode[] =>
   [...nodes]
     .filter(
       ({ state, availability, os }) => state === 'ready' && availability === 'active' && os !== 'windows',

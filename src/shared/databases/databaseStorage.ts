@@ -78,7 +78,9 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
     return { folder: `${root}/${kind === 'mongodb' ? 'data/db' : 'data'}`, volumes: [], marker }
   }
   const layout = (configured: string | null, standard: string, volumes = [standard]): DataLayout => ({
-    folder: cleanPath(configured === null ? standard : configured.startsWith('/') ? configured : `${standard}/${configured}`),
+    folder: cleanPath(
+      configured === null ? standard : configured.startsWith('/') ? configured : `${standard}/${configured}`,
+    ),
     volumes,
     marker,
   })

@@ -113,7 +113,9 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
     .nullable(),
   /** The objects that a failure concerns. Stored with the alert, because its rule may be edited or removed later. */
   concerns: z
-    .array(z.object({ kind: z.custom<StackResource['kind']>((kind) => typeof kind === 'string'), id: z.string() }))
+    .array(
+      z.object({ kind: z.custom<StackResource['kind']>((kind) => typeof kind === 'string'), id: z.string() }),
+    )
     .readonly()
     .nullish(),
   id: z.number().int(),
@@ -129,7 +131,8 @@ export type Alert = z.infer<typeof alert>
 
 /** Decides whether a token that is limited to stacks sees the alert. */
 export const alertResources = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): StackResources =>
-  concerns ?? (link?.kind === 'service' || link?.kind === 'stack' ? toStackResources(link.kind, link.name) : null)
+  concerns ??
+  (link?.kind === 'service' || link?.kind === 'stack' ? toStackResources(link.kind, link.name) : null)
 
 /** The `mutedUntil` value that mutes an alert until it is resolved. */
 export const UNTIL_RESOLVED = '9999-12-31T00:00:00.000Z'

@@ -51,7 +51,11 @@ const MAX_BRIEF_OUTAGE_ATTEMPTS = 2
 
 /** The status for badges and cards: the cluster's health if it is known, otherwise the connection's status. */
 export function getClusterStatus(summary: ConnectionSummary): ConnectionStatus {
-  if (summary.link.state === 'reconnecting' && summary.link.attempt > MAX_BRIEF_OUTAGE_ATTEMPTS && !isOffline(summary.link))
+  if (
+    summary.link.state === 'reconnecting' &&
+    summary.link.attempt > MAX_BRIEF_OUTAGE_ATTEMPTS &&
+    !isOffline(summary.link)
+  )
     return { status: 'bad', word: 'Unreachable' }
   if (summary.link.state !== 'connected') return linkStatus(summary.link)
   if (summary.problem !== null) return problemStatus(summary.problem.code)

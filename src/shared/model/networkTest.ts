@@ -91,7 +91,10 @@ export function getRouteState(
 }
 
 /** Counts the ordered node pairs that were tested, and those with at least one blocked port. */
-export function countDirections(test: Pick<NetworkTest, 'ways' | 'broken'>): { tried: number; broken: number } {
+export function countDirections(test: Pick<NetworkTest, 'ways' | 'broken'>): {
+  tried: number
+  broken: number
+} {
   const lines = Object.values(test.ways)
   const longest = Math.max(0, ...lines.map((line) => line.length))
   let tried = 0

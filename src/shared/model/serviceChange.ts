@@ -66,7 +66,9 @@ export type FileSetting = z.infer<typeof fileSetting>
 export const logSetting = z.object({ driver: name, options: z.record(z.string().min(1), text).default({}) })
 export type LogSetting = z.infer<typeof logSetting>
 
-const pair = changeSchema(['env', 'labels', 'containerLabels'], text).extend({ name: z.string().min(1).max(512) })
+const pair = changeSchema(['env', 'labels', 'containerLabels'], text).extend({
+  name: z.string().min(1).max(512),
+})
 
 /** The change schema for all fields of one kind in the settings table. */
 const single = <K extends KindName>(kind: K) =>

@@ -5,7 +5,10 @@ import { action } from '../actions/index.ts'
 import { constraint, labelKey, labels, serviceDraft } from './serviceSpec.ts'
 
 const draft = { name: 'web', image: 'nginx', mode: { kind: 'global' } }
-function getValidationError(schema: typeof serviceDraft | typeof labels | typeof action, input: unknown): AppError {
+function getValidationError(
+  schema: typeof serviceDraft | typeof labels | typeof action,
+  input: unknown,
+): AppError {
   const parsed = schema.safeParse(input)
   if (parsed.success) throw new Error('It was accepted.')
   return AppError.fromZod(parsed.error)
@@ -30,7 +33,9 @@ it('rejects a label named __proto__ instead of dropping it', () => {
     field: 'labels.__proto__',
     message,
   })
-  expect(getValidationError(action, { kind: 'node.labels', node: 'n', labels: input }).field).toBe('labels.__proto__')
+  expect(getValidationError(action, { kind: 'node.labels', node: 'n', labels: input }).field).toBe(
+    'labels.__proto__',
+  )
   expect(labelKey.safeParse('__proto__').error?.issues[0]?.message).toBe(message)
 })
 
@@ -42,6 +47,8 @@ it('accepts valid labels and defaults to none', () => {
 
 it('rejects constraints that Docker cannot parse', () => {
   const isValid = (text: string): boolean => constraint.safeParse(text).success
-  expect(['node.role == manager', 'NODE.ROLE!=Manager', 'node.ip==10.0.0.0/8'].filter(isValid)).toHaveLength(3)
+  expect(['node.role == manager', 'NODE.ROLE!=Manager', 'node.ip==10.0.0.0/8'].filter(isValid)).toHaveLength(
+    3,
+  )
   expect(['node.role = manager', 'node.hostname ==', 'node.labels.a == "b"'].filter(isValid)).toEqual([])
 })

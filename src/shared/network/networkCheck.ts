@@ -27,7 +27,9 @@ export function validateSubnets(
       return [problem('subnet', 'Enter a subnet in CIDR notation, such as 10.20.0.0/24.')]
     if (!isNetworkAddress(subnet))
       return [problem('subnet', 'Use the first address of the subnet, such as 10.20.0.0/24.')]
-    const overlapIndex = subnets.findIndex((other, otherIndex) => otherIndex < index && overlap(other.subnet, subnet))
+    const overlapIndex = subnets.findIndex(
+      (other, otherIndex) => otherIndex < index && overlap(other.subnet, subnet),
+    )
     if (overlapIndex !== -1)
       return [problem('subnet', `This subnet overlaps with ${subnets[overlapIndex]?.subnet ?? ''} above.`)]
     const taken = existing.find((network) => network.subnets.some((each) => overlap(each, subnet)))

@@ -21,7 +21,8 @@ export function portAddress(
   if (published === null || protocol !== 'tcp') return null
   const servesPort = (id: string): boolean => mode === 'ingress' || runsOn === null || runsOn.has(id)
   const node = [...nodes].find(
-    ({ id, state, address }) => state === 'ready' && address !== '' && address !== '0.0.0.0' && servesPort(id),
+    ({ id, state, address }) =>
+      state === 'ready' && address !== '' && address !== '0.0.0.0' && servesPort(id),
   )
   if (node === undefined) return null
   const host = node.address.includes(':') ? `[${node.address}]` : node.address

@@ -102,7 +102,12 @@ function parseSshCommand(words: readonly string[]): ParsedAddress | string {
         return null
     }
   }
-  const optionNames: Readonly<Record<string, string>> = { l: 'user', p: 'port', i: 'identityfile', J: 'proxyjump' }
+  const optionNames: Readonly<Record<string, string>> = {
+    l: 'user',
+    p: 'port',
+    i: 'identityfile',
+    J: 'proxyjump',
+  }
   for (let at = 0; at < words.length; at += 1) {
     const word = words[at] ?? ''
     if (!word.startsWith('-')) {

@@ -50,13 +50,19 @@ function addressRange(text: string): Range | null {
   const parsed = parseAddress(text.trim())
   return parsed === null
     ? null
-    : { version: parsed.version, first: parsed.value, last: parsed.value, prefix: parsed.version === 4 ? 32 : 128 }
+    : {
+        version: parsed.version,
+        first: parsed.value,
+        last: parsed.value,
+        prefix: parsed.version === 4 ? 32 : 128,
+      }
 }
 
 function parseAddress(text: string): { readonly version: 4 | 6; readonly value: bigint } | null {
   if (text.includes(':')) return parseIpv6(text)
   const segments = text.split('.')
-  if (segments.length !== 4 || !segments.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256)) return null
+  if (segments.length !== 4 || !segments.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256))
+    return null
   return { version: 4, value: segments.reduce((value, part) => value * 256n + BigInt(part), 0n) }
 }
 

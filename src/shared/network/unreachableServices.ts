@@ -33,7 +33,9 @@ export function findUnreachableServices(
   return brokenRoutes.flatMap(({ from, to }) =>
     [...(servicesByNode.get(from)?.values() ?? [])].flatMap((source): UnreachableServices[] => {
       const others = [...(servicesByNode.get(to)?.values() ?? [])]
-        .filter((other) => other !== source && other.networks.some((network) => source.networks.includes(network)))
+        .filter(
+          (other) => other !== source && other.networks.some((network) => source.networks.includes(network)),
+        )
         .map(({ name }) => name)
       return others.length === 0 ? [] : [{ from: source.name, to: others, fromNode: from, toNode: to }]
     }),

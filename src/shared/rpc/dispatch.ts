@@ -56,7 +56,12 @@ export async function callMethod(
   const accessCheck = checkStacks(found.method, parsed, context)
   if (accessCheck !== null) await abortable(accessCheck, context.signal)
   const response = await abortable(Promise.resolve(found.handler(parsed, context)), context.signal)
-  return filterForCaller(context, found, parsed, await stripResponseInBatches(found, response, context.signal))
+  return filterForCaller(
+    context,
+    found,
+    parsed,
+    await stripResponseInBatches(found, response, context.signal),
+  )
 }
 
 export interface OpenStream {
@@ -86,7 +91,10 @@ export function openStream(found: FoundMethod, input: unknown, context: HandlerC
 }
 
 /** Opens the stream only after the access check has passed. */
-function openAfterCheck(accessCheck: Promise<void>, open: () => AsyncIterable<unknown>): AsyncIterable<unknown> {
+function openAfterCheck(
+  accessCheck: Promise<void>,
+  open: () => AsyncIterable<unknown>,
+): AsyncIterable<unknown> {
   // Avoids an unhandled rejection if the check fails before the stream is read.
   accessCheck.catch(() => {})
   return {
@@ -98,7 +106,9 @@ function openAfterCheck(accessCheck: Promise<void>, open: () => AsyncIterable<un
 }
 
 const stackScopeError = (): AppError =>
-  new AppError('access.denied', `${allStacksRequiredMessage}.`, { hint: 'Your token is limited to specific stacks.' })
+  new AppError('access.denied', `${allStacksRequiredMessage}.`, {
+    hint: 'Your token is limited to specific stacks.',
+  })
 
 /** Returns null if no cluster lookup is needed. Errors: `access.denied`, or `engine.notFound` for other stacks. */
 function checkStacks(

@@ -2,7 +2,14 @@
 // without encoding frames.
 import type { Contract } from '../contract/define.ts'
 import type { Caller, Client, Handlers } from '../contract/index.ts'
-import { asAppError, callMethod, buildTypedClient, findMethod, openStream, type OpenStream } from './dispatch.ts'
+import {
+  asAppError,
+  callMethod,
+  buildTypedClient,
+  findMethod,
+  openStream,
+  type OpenStream,
+} from './dispatch.ts'
 import { abortable } from './flowControl.ts'
 import type { ServeOptions } from './server.ts'
 

@@ -56,7 +56,13 @@ function open(handlers: Partial<ShopHandlers> = {}) {
   const end = serve(contract, { shop: { ...defaultHandlers, ...handlers } }, serverSide, caller, {
     onInternalError: (method, error) => internalErrors.push([method, error]),
   })
-  return { client: createClient(contract, clientSide).shop, near: clientSide, far: serverSide, end, faults: internalErrors }
+  return {
+    client: createClient(contract, clientSide).shop,
+    near: clientSide,
+    far: serverSide,
+    end,
+    faults: internalErrors,
+  }
 }
 
 const failure = (promise: Promise<unknown>): Promise<AppError> =>
@@ -141,7 +147,11 @@ describe('a call', () => {
     const ada = Object.defineProperty({ name: '' }, 'name', { get: read })
     const all = [ada, { name: 'Bob', pin: 1 }]
     Object.freeze(all)
-    const found = findMethod(contract, { shop: { ...defaultHandlers, staff: () => Promise.resolve(all) } }, 'shop.staff')
+    const found = findMethod(
+      contract,
+      { shop: { ...defaultHandlers, staff: () => Promise.resolve(all) } },
+      'shop.staff',
+    )
     const request = () => callMethod(found, undefined, { caller, signal: new AbortController().signal })
     await request()
     read.mockClear()
@@ -151,7 +161,9 @@ describe('a call', () => {
   })
 
   it('fails as internal without leaking a response that violates the contract', async () => {
-    const { client, faults: internalErrors } = open({ owner: () => Promise.resolve(invalid({ nom: 'hunter2' })) })
+    const { client, faults: internalErrors } = open({
+      owner: () => Promise.resolve(invalid({ nom: 'hunter2' })),
+    })
     const error = await failure(client.owner())
     expect(error.code).toBe('internal')
     expect(JSON.stringify(error.toData())).not.toContain('hunter2')

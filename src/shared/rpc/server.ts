@@ -44,7 +44,8 @@ export function serve<C extends Contract>(
         if (!signal.aborted) transport.send(encodeFrame({ kind: 'result', id, value }))
       } else {
         const { method, source, strip } = openStream(found, frame.input, context)
-        const send = (item: unknown): void => transport.send(encodeFrame({ kind: 'item', id, value: strip(item) }))
+        const send = (item: unknown): void =>
+          transport.send(encodeFrame({ kind: 'item', id, value: strip(item) }))
         await deliver(source, method.delivery, call.credit ?? new Credit(0), send, signal)
         transport.send(encodeFrame({ kind: 'end', id }))
       }

@@ -33,11 +33,14 @@ export async function stripResponseInBatches(
   signal: AbortSignal,
 ): Promise<unknown> {
   const { method } = named
-  if (!(method.output instanceof z.ZodArray) || !Array.isArray(response)) return stripResponse(named, response)
+  if (!(method.output instanceof z.ZodArray) || !Array.isArray(response))
+    return stripResponse(named, response)
   const known = Object.isFrozen(response) ? (cleanItems.get(method) ?? new WeakSet()) : null
   if (known !== null) cleanItems.set(method, known)
   const list = [...listOf(response)]
-  const pending = list.flatMap((item, position) => (isObject(item) && known?.has(item) === true ? [] : position))
+  const pending = list.flatMap((item, position) =>
+    isObject(item) && known?.has(item) === true ? [] : position,
+  )
   for (let from = 0; from < pending.length; from += BATCH_SIZE) {
     if (from > 0) await pause(0, signal)
     const positions = pending.slice(from, from + BATCH_SIZE)

@@ -47,7 +47,8 @@ const spec: Json = {
   EndpointSpec: { Ports: [{ Name: 'http', Protocol: 'tcp', TargetPort: 80, PublishMode: 'ingress' }] },
   Unheard: 'stays',
 }
-const listAt = (after: Json, ...path: readonly string[]): readonly unknown[] => listOf(getPath(after, ...path))
+const listAt = (after: Json, ...path: readonly string[]): readonly unknown[] =>
+  listOf(getPath(after, ...path))
 const port = { published: null, target: 80, protocol: 'tcp', mode: 'ingress' }
 const share = { type: 'volume', source: 'share', target: '/share', readOnly: false, sizeBytes: null }
 const srv = { ...share, type: 'bind', source: '/srv', target: '/srv' }

@@ -1,5 +1,15 @@
 // Reads and changes individual settings in a Docker API service spec, leaving the rest of the spec untouched.
-import { getPath, isRecord, listOf, numberOf, recordOf, stableStringify, textOf, withPath, type Json } from '../util/json.ts'
+import {
+  getPath,
+  isRecord,
+  listOf,
+  numberOf,
+  recordOf,
+  stableStringify,
+  textOf,
+  withPath,
+  type Json,
+} from '../util/json.ts'
 import type {
   FileSetting,
   LogSetting,
@@ -49,8 +59,10 @@ interface Named {
   readonly name: string
 }
 
-export const readPorts = (spec: Json): PortSetting[] => listOf(getPath(spec, ...listPaths.ports)).flatMap(portOf)
-export const readMounts = (spec: Json): MountSetting[] => listOf(getPath(spec, ...listPaths.mounts)).flatMap(mountOf)
+export const readPorts = (spec: Json): PortSetting[] =>
+  listOf(getPath(spec, ...listPaths.ports)).flatMap(portOf)
+export const readMounts = (spec: Json): MountSetting[] =>
+  listOf(getPath(spec, ...listPaths.mounts)).flatMap(mountOf)
 export const readSpecFiles = (spec: Json, kind: 'secrets' | 'configs'): FileSetting[] =>
   listOf(getPath(spec, ...listPaths[kind])).flatMap((each) => fileOf(each, kind))
 export const readSpecNetworks = (spec: Json, { networks }: SpecNames): string[] =>
@@ -127,7 +139,11 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
     put(spec, listPaths[field], items.length === 0 ? null : items)
   switch (change.field) {
     case 'env':
-      return put(spec, pairPaths.env, withVariable(listOf(getPath(spec, ...pairPaths.env)), change.name, change.to))
+      return put(
+        spec,
+        pairPaths.env,
+        withVariable(listOf(getPath(spec, ...pairPaths.env)), change.name, change.to),
+      )
     case 'labels':
     case 'containerLabels': {
       const labels = recordOf(getPath(spec, ...pairPaths[change.field]))
@@ -138,7 +154,9 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
     case 'networks': {
       const current = listOf(getPath(spec, ...listPaths.networks))
       const toRaw = (name: string): unknown =>
-        current.find((each) => networkOf(each, names.networks) === name) ?? { Target: idOf(names.networks, name) }
+        current.find((each) => networkOf(each, names.networks) === name) ?? {
+          Target: idOf(names.networks, name),
+        }
       return setList('networks', (change.to ?? []).map(toRaw))
     }
     case 'spreadOver':
@@ -147,11 +165,16 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
         (change.to ?? []).map((each) => ({ Spread: { SpreadDescriptor: each } })),
       )
     case 'ports':
-      return setList('ports', mergeItems(listOf(getPath(spec, ...listPaths.ports)), portOf, change.to ?? [], rawPort))
+      return setList(
+        'ports',
+        mergeItems(listOf(getPath(spec, ...listPaths.ports)), portOf, change.to ?? [], rawPort),
+      )
     case 'mounts': {
       const current = listOf(getPath(spec, ...listPaths.mounts))
       const toRaw = (mount: MountSetting): Json => {
-        const origin = current.find((each) => mount.was !== undefined && getPath(each, 'Target') === mount.was)
+        const origin = current.find(
+          (each) => mount.was !== undefined && getPath(each, 'Target') === mount.was,
+        )
         return rawMount(recordOf(origin), mount)
       }
       return setList('mounts', mergeItems(current, mountOf, change.to ?? [], toRaw))
@@ -337,7 +360,9 @@ export function getUneditableFields(spec: Json): Json {
     listOf(getPath(spec, ...pairPaths.env)).filter((line) => !/^[^=]+=/.test(textOf(line))),
   )
   retain(listPaths.mounts, listOf(getPath(spec, ...listPaths.mounts)).flatMap(getUneditableMountFields))
-  const network = listOf(getPath(spec, ...listPaths.networks)).flatMap((each) => getExtraFields(each, 'Target', ['Target']))
+  const network = listOf(getPath(spec, ...listPaths.networks)).flatMap((each) =>
+    getExtraFields(each, 'Target', ['Target']),
+  )
   retain(listPaths.networks, network)
   const known = ['Protocol', 'TargetPort', 'PublishedPort', 'PublishMode']
   retain(

@@ -78,7 +78,12 @@ export function settingFlags(change: ServiceChange): string[] {
       if (getSettingRow(field).kind !== 'texts') return singleFlag(field, to)
       const toStrings = (value: unknown): string[] => listOf(value).map(textOf)
       const identity = (each: string): string => each
-      return listFlags({ from: toStrings(from), to: toStrings(to) }, getSettingRow(field).flag, identity, identity)
+      return listFlags(
+        { from: toStrings(from), to: toStrings(to) },
+        getSettingRow(field).flag,
+        identity,
+        identity,
+      )
     }
   }
 }

@@ -49,7 +49,13 @@ export const settingKinds = {
     toInput: textOf,
     parse: (input) => ({ value: input.trim() || null }),
   },
-  choice: { schema: text, flag: textOf, format: toText, toInput: textOf, parse: (input) => ({ value: input }) },
+  choice: {
+    schema: text,
+    flag: textOf,
+    format: toText,
+    toInput: textOf,
+    parse: (input) => ({ value: input }),
+  },
   switch: {
     schema: z.boolean(),
     flag: (value) => String(value === true),

@@ -97,9 +97,13 @@ describe('an image', () => {
     const dangling = { references: [], pulled: false, lastUsedAt: null }
     expect(decide({ ...dangling, createdAt: ago(3) })).toBe('goes: left over from a build')
     expect(decide({ ...dangling, createdAt: ago(0.2) })).toBe('stays: built recently')
-    expect(decide({ ...dangling, createdAt: ago(3) }, { images: 'untagged' })).toBe('goes: left over from a build')
+    expect(decide({ ...dangling, createdAt: ago(3) }, { images: 'untagged' })).toBe(
+      'goes: left over from a build',
+    )
     expect(decide({}, { images: 'untagged' })).toBe('stays: tagged image')
-    expect(decide({ ...dangling, createdAt: ago(3) }, { images: 'none' })).toBe('stays: images are not selected')
+    expect(decide({ ...dangling, createdAt: ago(3) }, { images: 'none' })).toBe(
+      'stays: images are not selected',
+    )
   })
 
   it('used by an exited container is removed only if that container is', () => {

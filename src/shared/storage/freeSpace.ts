@@ -143,11 +143,17 @@ interface Decision {
 const remove = (why: string): Decision => ({ goes: true, why })
 const keep = (why: string): Decision => ({ goes: false, why })
 
-function decideContainer({ service, endedAt }: StoppedContainer, options: PruneOptions, now: number): Decision {
+function decideContainer(
+  { service, endedAt }: StoppedContainer,
+  options: PruneOptions,
+  now: number,
+): Decision {
   if (endedAt === null) return keep('exit time unknown')
   if (isWithin(endedAt, options.keepHours, now)) return keep(`exited ${formatAge(endedAt, now)} ago`)
   if (service === null)
-    return options.stopped ? remove('includes its logs and files') : keep('standalone container; may be restarted')
+    return options.stopped
+      ? remove('includes its logs and files')
+      : keep('standalone container; may be restarted')
   return options.containers ? remove('includes its logs') : keep('exited containers are not selected')
 }
 
@@ -166,7 +172,9 @@ function decideImage(
   if (isWithin(lastUsedAt, options.keepHours, now)) return keep(`used ${formatAge(lastUsedAt, now)} ago`)
   if (options.images === 'none') return keep('images are not selected')
   if (references.length === 0) {
-    return isWithin(createdAt, options.keepHours, now) ? keep('built recently') : remove('left over from a build')
+    return isWithin(createdAt, options.keepHours, now)
+      ? keep('built recently')
+      : remove('left over from a build')
   }
   if (options.images === 'untagged') return keep('tagged image')
   if (!image.pulled)

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { share } from '../model/share.ts'
-import { passwordPlaceholder, shareAddress, shareFromAddress, shareOptions, volumeKind, volumeYaml } from './shareOptions.ts'
+import {
+  passwordPlaceholder,
+  shareAddress,
+  shareFromAddress,
+  shareOptions,
+  volumeKind,
+  volumeYaml,
+} from './shareOptions.ts'
 import { commandLine } from '../actions/index.ts'
 
 const nfs = share.parse({
@@ -100,6 +107,8 @@ it('parses an address into a share with the volume form’s defaults', () => {
   expect(shareFromAddress(' nas.lab:/srv ')).toEqual(plain({ kind: 'nfs', server: 'nas.lab', path: '/srv' }))
   expect(shareFromAddress('[fd00::5]:/srv')).toEqual(plain({ kind: 'nfs', server: 'fd00::5', path: '/srv' }))
   expect(shareFromAddress('//nas/a/b')).toEqual(plain({ kind: 'cifs', server: 'nas', share: 'a/b' }))
-  expect(shareFromAddress('//ann@nas/a')).toEqual(plain({ kind: 'cifs', server: 'nas', share: 'a', user: 'ann' }))
+  expect(shareFromAddress('//ann@nas/a')).toEqual(
+    plain({ kind: 'cifs', server: 'nas', share: 'a', user: 'ann' }),
+  )
   for (const none of ['', 'nas', '/srv', 'nas:srv', '//nas']) expect(shareFromAddress(none), none).toBeNull()
 })

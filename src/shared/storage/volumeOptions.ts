@@ -49,7 +49,10 @@ export const maskOptionValue = (value: string, mask = '…'): string =>
 /** Masks `password=` and `pass=` within `o`, and any option that is itself a password. */
 export const maskOptions = (options: Options, mask = '…'): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(options).map(([key, value]) => [key, isPassword(key) ? mask : maskOptionValue(value, mask)]),
+    Object.entries(options).map(([key, value]) => [
+      key,
+      isPassword(key) ? mask : maskOptionValue(value, mask),
+    ]),
   )
 
 /** The values that `maskOptions` hides, sorted by option name so that they can be compared. */

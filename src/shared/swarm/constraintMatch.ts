@@ -16,7 +16,9 @@ export function eligibleNodes(nodes: Iterable<SwarmNode>, constraints: readonly 
 export const labelKeyOf = (constraint: string): string | null =>
   /^node\.labels\.(.+?)\s*(?:==|!=)/i.exec(constraint)?.[1] ?? null
 
-const parseConstraint = (constraint: string): readonly [key: string, operator: string, wanted: string] | null => {
+const parseConstraint = (
+  constraint: string,
+): readonly [key: string, operator: string, wanted: string] | null => {
   const match = /^(.+?)\s*(==|!=)\s*(.*)$/.exec(constraint.trim())
   return match === null ? null : [match[1] ?? '', match[2] ?? '', match[3] ?? '']
 }

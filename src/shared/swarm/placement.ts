@@ -252,7 +252,11 @@ function rulesOf(service: Placeable): Rules {
 const idle: Load = emptyLoad()
 
 /** Explains why the node cannot take another task of the service, or returns null if it can. */
-export function findPlacementFailure(node: SwarmNode, service: Placeable, load: Load = idle): PlacementFailure | null {
+export function findPlacementFailure(
+  node: SwarmNode,
+  service: Placeable,
+  load: Load = idle,
+): PlacementFailure | null {
   for (const { obstacle, fails } of rulesOf(service).all) {
     const failure = fails(node, load)
     if (failure === null) continue
@@ -315,8 +319,12 @@ export function findStartFirstObstacles(
     tasks.filter(({ serviceId }) => serviceId !== service.id),
     services,
   )
-  const eligible = nodes.filter((node) => findPlacementFailure(node, service, loadsWithoutService.get(node.id)) === null)
-  const failures = eligible.flatMap((node) => findPlacementFailure(node, service, currentLoads.get(node.id)) ?? [])
+  const eligible = nodes.filter(
+    (node) => findPlacementFailure(node, service, loadsWithoutService.get(node.id)) === null,
+  )
+  const failures = eligible.flatMap(
+    (node) => findPlacementFailure(node, service, currentLoads.get(node.id)) ?? [],
+  )
   return eligible.length > 0 && failures.length === eligible.length ? failures : null
 }
 
@@ -332,7 +340,8 @@ function runsOn(node: SwarmNode, platforms: readonly string[]): boolean {
     const [os = '', architecture = ''] = platform.split('/')
     return (
       (os === '' || node.os === '' || os === node.os) &&
-      (architecture === '' || architectureAliases(architecture).some((each) => nodeArchitectures.includes(each)))
+      (architecture === '' ||
+        architectureAliases(architecture).some((each) => nodeArchitectures.includes(each)))
     )
   })
 }
@@ -340,6 +349,9 @@ function runsOn(node: SwarmNode, platforms: readonly string[]): boolean {
 /** Docker reports plugins with a tag, which driver names often omit. Older engines do not report log plugins. */
 function hasPlugin({ plugins }: SwarmNode, { type, name }: Service['needs']['plugins'][number]): boolean {
   const reported = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
-  return reported.length === 0 || reported.some((each) => each.type === type && withoutLatestTag(each.name) === withoutLatestTag(name))
+  return (
+    reported.length === 0 ||
+    reported.some((each) => each.type === type && withoutLatestTag(each.name) === withoutLatestTag(name))
+  )
 }
 const withoutLatestTag = (name: string): string => name.replace(/:latest$/, '')

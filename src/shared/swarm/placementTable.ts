@@ -73,7 +73,8 @@ export function placementTable(
   // Hide platform and plugin rules that every node passes.
   const isShown = all.map(
     ({ obstacle }, index) =>
-      (obstacle !== 'platform' && obstacle !== 'plugin') || candidates.some(({ cells }) => cells[index] !== null),
+      (obstacle !== 'platform' && obstacle !== 'plugin') ||
+      candidates.some(({ cells }) => cells[index] !== null),
   )
   const shown = <T>(list: readonly T[]): readonly T[] => list.filter((_, index) => isShown[index])
   const sorted = candidates.toSorted(
@@ -167,7 +168,12 @@ function suggestRemedies(
       detail: 'It can run the task immediately, and will also accept tasks from other services.',
       button: {
         label: 'Activate…',
-        does: { kind: 'node.availability', node: inactive.id, availability: 'active', from: inactive.availability },
+        does: {
+          kind: 'node.availability',
+          node: inactive.id,
+          availability: 'active',
+          from: inactive.availability,
+        },
       },
     })
   }
@@ -251,7 +257,9 @@ function suggestRemedies(
       },
     })
   }
-  const unmet = candidates.find((each) => onlyFailedRule(each)?.constraint !== undefined && missingLabel(each) === null)
+  const unmet = candidates.find(
+    (each) => onlyFailedRule(each)?.constraint !== undefined && missingLabel(each) === null,
+  )
   const constraint = unmet === undefined ? undefined : onlyFailedRule(unmet)?.constraint
   if (unmet !== undefined && constraint !== undefined) {
     const rest = candidates.filter((each) => onlyFailedRule(each)?.constraint === constraint).length

@@ -38,7 +38,9 @@ test('considers only eligible nodes', () => {
   const constrained = service('web', { constraints: ['node.hostname!=node3'] })
   expect(findUneven([constrained], tasksOn('web', 'node1', 'node2'))).toEqual([])
   const drained = [node('node1'), node('node2'), node('node3', { availability: 'drain' })]
-  expect(findUneven([service('web')], tasksOn('web', 'node1', 'node1', 'node2', 'node2'), drained)).toEqual([])
+  expect(findUneven([service('web')], tasksOn('web', 'node1', 'node1', 'node2', 'node2'), drained)).toEqual(
+    [],
+  )
 })
 
 test('ignores nodes without capacity or with an unsupported platform', () => {
@@ -47,11 +49,17 @@ test('ignores nodes without capacity or with an unsupported platform', () => {
   const unevenTasks = tasksOn('web', 'node1', 'node1', 'node1')
   expect(findUneven([service('web', { needs })], unevenTasks, pair)).toEqual(['web 1'])
   const other = service('db', { needs })
-  expect(findUneven([service('web', { needs }), other], [...unevenTasks, ...tasksOn('db', 'node2')], pair)).toEqual([])
+  expect(
+    findUneven([service('web', { needs }), other], [...unevenTasks, ...tasksOn('db', 'node2')], pair),
+  ).toEqual([])
   // The service's own task also uses up the node's capacity.
-  expect(findUneven([service('web', { needs })], [...unevenTasks, ...tasksOn('web', 'node2')], pair)).toEqual([])
+  expect(findUneven([service('web', { needs })], [...unevenTasks, ...tasksOn('web', 'node2')], pair)).toEqual(
+    [],
+  )
   const amd = service('web', { needs: { ...needs, platforms: ['linux/amd64'] } })
-  expect(findUneven([amd], unevenTasks, [node('node1'), node('node2', { architecture: 'aarch64' })])).toEqual([])
+  expect(findUneven([amd], unevenTasks, [node('node1'), node('node2', { architecture: 'aarch64' })])).toEqual(
+    [],
+  )
 })
 
 test('skips a service with placement preferences', () => {
@@ -67,5 +75,8 @@ test('skips global and updating services, and sorts the rest by number of moves'
     service('busy', { health: 'updating' }),
   ]
   const unevenTasks = ['few', 'agent', 'busy'].flatMap((name) => tasksOn(name, 'node1', 'node1', 'node2'))
-  expect(findUneven(services, [...unevenTasks, ...tasksOn('many', 'node1', 'node1', 'node1')])).toEqual(['many 2', 'few 1'])
+  expect(findUneven(services, [...unevenTasks, ...tasksOn('many', 'node1', 'node1', 'node1')])).toEqual([
+    'many 2',
+    'few 1',
+  ])
 })

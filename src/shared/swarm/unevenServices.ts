@@ -68,7 +68,9 @@ export function spreadOf(
 ): UnevenService {
   const activeTasks = tasks.filter(({ phase }) => phase === 'running' || phase === 'starting')
   const eligible = eligibleNodes(nodes, service.constraints)
-  const nodesWithCapacity = new Set(eligible.filter((node) => findPlacementFailure(node, service, loads.get(node.id)) === null))
+  const nodesWithCapacity = new Set(
+    eligible.filter((node) => findPlacementFailure(node, service, loads.get(node.id)) === null),
+  )
   const spread = eligible
     .map((node) => ({ node, tasks: activeTasks.filter(({ nodeId }) => nodeId === node.id).length }))
     .filter((each) => each.tasks > 0 || nodesWithCapacity.has(each.node))

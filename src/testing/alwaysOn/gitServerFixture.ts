@@ -12,15 +12,7 @@ import { labNet } from '../lab/labMachines.ts'
 export async function startGitServer(login: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
   const git = (...args: string[]): void =>
-    void execFileSync('git', [
-      '-C',
-      folder,
-      '-c',
-      'user.name=mia',
-      '-c',
-      'user.email=mia@localhost',
-      ...args,
-    ])
+    void execFileSync('git', ['-C', folder, '-c', 'user.name=mia', '-c', 'user.email=mia@localhost', ...args])
   git('init', '-q')
   const server = createServer((request, response) => {
     if (request.headers.authorization !== `Basic ${btoa(login)}`) {

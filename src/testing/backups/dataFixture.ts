@@ -13,7 +13,11 @@ import { otherMounts } from '../../main/features/backups/readData.ts'
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
 /** @param mounts as in `data:/data`, `/srv:/docs` or `:/anonymous`, or in the format of the Docker API */
-export function service(name: string, mounts: ReadonlyArray<string | object>, overrides: Partial<Service> = {}) {
+export function service(
+  name: string,
+  mounts: ReadonlyArray<string | object>,
+  overrides: Partial<Service> = {},
+) {
   const Mounts = mounts.map((mount) => {
     if (typeof mount !== 'string') return mount
     const [Source = '', Target] = mount.split(':')
@@ -24,7 +28,11 @@ export function service(name: string, mounts: ReadonlyArray<string | object>, ov
   const Mode = mode.kind === 'replicated' ? { Replicated: { Replicas: mode.replicas } } : { Global: {} }
   const Spec = { Name: name, Labels: labels, TaskTemplate, Mode }
   const database = databaseStorage(Spec)
-  const model = serviceOf(name, { ...requirementsOf(TaskTemplate), ...(database && { database }), ...overrides })
+  const model = serviceOf(name, {
+    ...requirementsOf(TaskTemplate),
+    ...(database && { database }),
+    ...overrides,
+  })
   return { raw: { ID: model.id, Spec }, model }
 }
 

@@ -6,7 +6,11 @@ import { join } from 'node:path'
 import { eventually } from '../lab/eventually.ts'
 import { guardScript, jobScript, type Job } from '../../main/features/cluster/raftState/jobScript.ts'
 import { findEngine, processFunctions } from '../../main/features/cluster/raftState/inspectScript.ts'
-import { parseJobStatus, statusScript, type JobStatus } from '../../main/features/cluster/raftState/workDir.ts'
+import {
+  parseJobStatus,
+  statusScript,
+  type JobStatus,
+} from '../../main/features/cluster/raftState/workDir.ts'
 
 /** The installed shells, for `describe.each`. They differ in signal handling and job control. */
 export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]
@@ -119,7 +123,9 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     shell,
     /** Reads the status as Swarmdeck does, which also cleans up an interrupted job. */
     ask: (): JobStatus =>
-      parseJobStatus(shell(statusScript.replace('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`))),
+      parseJobStatus(
+        shell(statusScript.replace('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`)),
+      ),
     /** Waits until a `blockingChange` has started. */
     reached: (): Promise<number> =>
       eventually(() => {
@@ -129,7 +135,9 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     close: (): void => {
       guard?.kill('SIGKILL')
       // A job in its trial period would otherwise run for minutes.
-      shell(`${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`)
+      shell(
+        `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`,
+      )
       rmSync(baseDir, { recursive: true, force: true })
     },
   }

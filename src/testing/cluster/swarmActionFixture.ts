@@ -32,7 +32,11 @@ const toolsOf = (overrides: Partial<AllTools>): AllTools =>
     ...overrides,
   })
 
-export const run = (swarm: FakeSwarm, input: ActionInput, overrides: Partial<AllTools> = {}): Promise<AcceptedAction> =>
+export const run = (
+  swarm: FakeSwarm,
+  input: ActionInput,
+  overrides: Partial<AllTools> = {},
+): Promise<AcceptedAction> =>
   runAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(overrides), signal })
 export const preview = (
   swarm: FakeSwarm,

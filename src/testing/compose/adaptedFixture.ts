@@ -36,7 +36,8 @@ export const sourceOf = (texts: Texts, compose = ['compose.yml'], env: Texts = {
   env,
   profiles: [],
 })
-export const withSupportFiles = (text: string): StackSource => sourceOf({ 'compose.yml': text, ...supportFiles })
+export const withSupportFiles = (text: string): StackSource =>
+  sourceOf({ 'compose.yml': text, ...supportFiles })
 
 /** @param source a string is used as compose.yml, together with the support files */
 export const adapt = (source: string | StackSource, choices: AdaptChoices = {}): AdaptResult =>

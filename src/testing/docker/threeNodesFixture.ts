@@ -25,7 +25,11 @@ export const ssh = (overrides: object): Endpoint =>
   endpoint.parse({ kind: 'ssh', auth: { kind: 'password' }, ...overrides })
 const manager = ssh({ host: '10.0.0.11', user: 'ops' })
 /** A custom endpoint for n3 that cannot be derived from the cluster connection. */
-export const customEndpoint = ssh({ host: 'nat', user: 'root', auth: { kind: 'password', password: 'own secret' } })
+export const customEndpoint = ssh({
+  host: 'nat',
+  user: 'root',
+  auth: { kind: 'password', password: 'own secret' },
+})
 
 /** Builds a cluster state with these nodes, as reported by n1. */
 export function createClusterState(...names: string[]): ClusterState {

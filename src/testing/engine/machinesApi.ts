@@ -89,7 +89,13 @@ export class MachinesApi {
   }
 
   /** @throws Refusal */
-  respond(machine: FakeMachine, method: string, path: string, query: URLSearchParams, body: unknown): unknown {
+  respond(
+    machine: FakeMachine,
+    method: string,
+    path: string,
+    query: URLSearchParams,
+    body: unknown,
+  ): unknown {
     const [, resource, id, verb] = path.split('/')
     switch (`${method} /${resource ?? ''}`) {
       case 'GET /_ping':
@@ -307,7 +313,8 @@ export class MachinesApi {
   #leave(machine: FakeMachine, force: boolean): unknown {
     if (machine.state === 'inactive') throw new DockerApiError(503, 'This node is not part of a swarm')
     const node = machine.nodeId === null ? undefined : machine.swarm?.nodes.get(machine.nodeId)
-    if (node?.role === 'manager' && !force) throw new DockerApiError(503, 'You are participating as a manager')
+    if (node?.role === 'manager' && !force)
+      throw new DockerApiError(503, 'You are participating as a manager')
     machine.state = 'inactive'
     machine.nodeId = null
     machine.swarm = null

@@ -68,7 +68,16 @@ export class LabProbes {
     const { facts } = await this.probes.machine({ machineId: node, host, onStep: () => {} }, neverAborted)
     if (facts === null) throw new Error(`${node} could not be read`)
     const address = this.#lab.address(node)
-    return { id: node, name: node, host, facts, address, manager: node === 'node1', member: false, ...overrides }
+    return {
+      id: node,
+      name: node,
+      host,
+      facts,
+      address,
+      manager: node === 'node1',
+      member: false,
+      ...overrides,
+    }
   }
 
   /** Returns the final result for each source, target and port. */

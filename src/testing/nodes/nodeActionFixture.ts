@@ -24,7 +24,11 @@ export async function startFakeSwarm(...args: Parameters<typeof fakeSwarm>): Pro
   onTestFinished(() => swarm.close())
   return swarm
 }
-export const run = (swarm: FakeSwarm, input: ActionInput, tools: Partial<ActionTools> = {}): Promise<AcceptedAction> =>
+export const run = (
+  swarm: FakeSwarm,
+  input: ActionInput,
+  tools: Partial<ActionTools> = {},
+): Promise<AcceptedAction> =>
   runAction(action.parse(input), {
     engine: swarm.engine,
     tools: toolsWith({ clusterState: async () => swarm.tools.state(), ...tools }),

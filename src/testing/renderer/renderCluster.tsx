@@ -142,7 +142,11 @@ export function renderCluster(
     {
       async call(name, method, input, signal) {
         calls.push({ name, input })
-        const response = await respond(name, method.input.parse(input), signal ?? new AbortController().signal)
+        const response = await respond(
+          name,
+          method.input.parse(input),
+          signal ?? new AbortController().signal,
+        )
         if (response === undefined && !isVoid(name)) return new Promise(() => {})
         return method.output.parse(response)
       },

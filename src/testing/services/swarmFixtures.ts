@@ -41,7 +41,9 @@ export const byId = <T extends { readonly id: string }>(items: readonly T[]): Ma
   new Map(items.map((each) => [each.id, each]))
 
 /** Derives a service's placement requirements and node-local data from its task template. */
-export function requirementsOf(template: Record<string, unknown>): Pick<Service, 'constraints' | 'needs' | 'data'> {
+export function requirementsOf(
+  template: Record<string, unknown>,
+): Pick<Service, 'constraints' | 'needs' | 'data'> {
   const { constraints, needs, written, localVolumes, hostPaths } = factsOf(template)
   return { constraints: [...constraints], needs, data: { written, localVolumes, hostPaths } }
 }

@@ -164,7 +164,8 @@ async function openFakeApp(
       change: (id, patch) => {
         if (dead) throw new Error('the process has exited')
         writes += 1
-        const dies = crashPoint !== null && writes === crashPoint.from + crashPoint.at ? crashPoint.when : null
+        const dies =
+          crashPoint !== null && writes === crashPoint.from + crashPoint.at ? crashPoint.when : null
         if (dies !== 'before') table.change(id, patch)
         if (dies === null) return
         dead = true
@@ -262,7 +263,11 @@ export interface RunResult {
 }
 
 /** Starts or resumes a setup, and waits until it finishes or the app crashes. */
-export async function runSetup(app: SetupApp, id: string, skippedIds: readonly string[] = []): Promise<RunResult> {
+export async function runSetup(
+  app: SetupApp,
+  id: string,
+  skippedIds: readonly string[] = [],
+): Promise<RunResult> {
   return waitForRun(app, await app.setups.session(id).runner.run(skippedIds, caller), id)
 }
 

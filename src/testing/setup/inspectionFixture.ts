@@ -64,7 +64,10 @@ export const respondingEngine = (options: EngineOptions = {}): EngineStatus => (
 })
 
 /** @param engine defaults to a server without Docker */
-export function loadInspection(name: FixtureName, engine: EngineStatus = failingEngine('docker.notFound')): Inspection {
+export function loadInspection(
+  name: FixtureName,
+  engine: EngineStatus = failingEngine('docker.notFound'),
+): Inspection {
   const file = join(import.meta.dirname, '../data/machines', `${name}.txt`)
   const reading = withEngine(parseMachine(readFileSync(file, 'utf8')), engine)
   const facts = { ...reading.facts, clockOffsetMs: 2 }

@@ -13,8 +13,7 @@ export const pluralize = (count: number, singular: string, plural = `${singular}
 
 /** `a`, `a and b`, `a, b and 3 more`. */
 export function formatList(names: readonly string[], max = 4): string {
-  const shown =
-    names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} more`]
+  const shown = names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} more`]
   if (shown.length <= 1) return shown.join('')
   return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`
 }

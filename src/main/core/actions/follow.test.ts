@@ -24,8 +24,7 @@ test('waits for a lost connection and logs it once', async () => {
     nodes: () => new Map(),
   }
   const plan = { kind: 'tasksGone', serviceId: 's' } as const
-  for await (const status of follow(plan, 'web', deps, new AbortController().signal))
-    seen.push(status)
+  for await (const status of follow(plan, 'web', deps, new AbortController().signal)) seen.push(status)
   expect(seen.map(({ state }) => state)).toEqual(['running', 'running', 'converged'])
   expect(seen.map(({ log }) => log[0])).toEqual([
     'Waiting for the cluster: The link to lab is lost.',
@@ -77,7 +76,9 @@ test('a drain finishes when no task is left, and is superseded if the node is re
     progress: { done: 1, total: 2 },
     detail: '1 task is still on node3',
   })
-  expect(getDrainStatus({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({ state: 'converged' })
+  expect(getDrainStatus({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({
+    state: 'converged',
+  })
   expect(getDrainStatus({ ...node, tasks: [] }, seen)).toMatchObject({
     state: 'converged',
     progress: { done: 2, total: 2 },

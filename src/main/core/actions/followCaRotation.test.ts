@@ -60,7 +60,9 @@ describe('CA rotation', () => {
       node('node1', { issuer: 'new', trustRoot: 'new' }),
       node('node2', { issuer: 'new', ready: false }),
     ]
-    expect(getCaRotationStatus(rotation({ rotating: false, trustRoot: 'new', nodes }), 1, 'old').state).toBe('converged')
+    expect(getCaRotationStatus(rotation({ rotating: false, trustRoot: 'new', nodes }), 1, 'old').state).toBe(
+      'converged',
+    )
   })
 
   it('is superseded by another rotation', () => {

@@ -44,7 +44,8 @@ export function getCaRotationStatus(rotation: CaRotation, round: number, issuerB
   if (!rotation.rotating && remaining.length === down.length) {
     return finalStatus('converged', progress, 'Every node has a certificate from the new root CA')
   }
-  const pending = remaining.length === 0 ? '' : `; waiting for ${formatList(remaining.map(({ hostname }) => hostname))}`
+  const pending =
+    remaining.length === 0 ? '' : `; waiting for ${formatList(remaining.map(({ hostname }) => hostname))}`
   const detail =
     down.length === 0
       ? `${progress.done} of ${total} nodes have a certificate from the new root CA${pending}`

@@ -14,7 +14,12 @@ const nodes = new Map([
 const task = (id: string, state: Task['state'], overrides: Partial<Task> = {}): Task =>
   sampleTask({ id, slot: 0, nodeId: 'n1', state, desiredState: 'complete', error: null, ...overrides })
 const failed = (id: string, overrides: Partial<Task> = {}): Task =>
-  task(id, 'failed', { desiredState: 'shutdown', exitCode: 3, error: 'task: non-zero exit (3)', ...overrides })
+  task(id, 'failed', {
+    desiredState: 'shutdown',
+    exitCode: 3,
+    error: 'task: non-zero exit (3)',
+    ...overrides,
+  })
 const onNode = (nodeId: string): Partial<Task> => ({ slot: null, nodeId })
 
 function follow(overrides: Partial<JobSnapshot['service']> = {}, policy: object = {}) {
@@ -51,7 +56,11 @@ test('a global job fails if it fails on one node', () => {
   const check = follow({ mode: { kind: 'global-job' }, restart: 'none' })
   const tasks = [task('a', 'complete', onNode('n1')), failed('b', onNode('n2'))]
   expect(check(tasks).state).toBe('running')
-  expect(check(tasks, 20_000)).toMatchObject({ state: 'failed', exitCode: 3, progress: { done: 1, total: 2 } })
+  expect(check(tasks, 20_000)).toMatchObject({
+    state: 'failed',
+    exitCode: 3,
+    progress: { done: 1, total: 2 },
+  })
 })
 
 test('a run that someone starts again is superseded', () => {

@@ -47,7 +47,11 @@ export class JobRun {
     const total = countRuns(snapshot)
     const progress = { done: Math.min(done.size, total), total }
     const log: string[] = []
-    const end = (state: FollowStatus['state'], detail: string, exitCode: number | null = null): FollowStatus => ({
+    const end = (
+      state: FollowStatus['state'],
+      detail: string,
+      exitCode: number | null = null,
+    ): FollowStatus => ({
       state,
       progress,
       detail,
@@ -109,7 +113,9 @@ export class JobRun {
     const maxAttempts = numberOf(restartPolicy(snapshot, 'MaxAttempts'))
     // The first attempt does not count as a restart. Docker ignores the limit for global jobs.
     if (maxAttempts > 0) return attempts > maxAttempts
-    return attempts >= MIN_FAILURES && snapshot.nowMs - (this.#firstFailureAt ?? snapshot.nowMs) >= MIN_RETRY_MS
+    return (
+      attempts >= MIN_FAILURES && snapshot.nowMs - (this.#firstFailureAt ?? snapshot.nowMs) >= MIN_RETRY_MS
+    )
   }
 }
 

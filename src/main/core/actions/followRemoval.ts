@@ -17,7 +17,12 @@ export function followRemoval(serviceId: string, name: string): Follower {
       )
       const remaining = tasks.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
       total = Math.max(total, remaining.length)
-      return getRemovalStatus(remaining.length, total, tasks.length - remaining.length, onNodes(remaining, nodes))
+      return getRemovalStatus(
+        remaining.length,
+        total,
+        tasks.length - remaining.length,
+        onNodes(remaining, nodes),
+      )
     },
   }
 }
@@ -30,7 +35,12 @@ const hasContainer = ({ phase }: Task): boolean =>
  * @param unreachable tasks on down nodes, which stop when the node is back
  * @param location as in ` on node2`
  */
-export function getRemovalStatus(remaining: number, total: number, unreachable: number, location = ''): FollowStatus {
+export function getRemovalStatus(
+  remaining: number,
+  total: number,
+  unreachable: number,
+  location = '',
+): FollowStatus {
   const progress = { done: total - remaining, total }
   if (remaining > 0) {
     const detail = remaining === 1 ? '1 task is still stopping' : `${remaining} tasks are still stopping`

@@ -20,7 +20,9 @@ async function followPromotion() {
       Spec: { Role: 'manager', Availability: 'active' },
       Description: { Hostname: 'node2' },
       Status: { State: nodeStatus.state },
-      ...(nodeStatus.reachability === undefined ? {} : { ManagerStatus: { Reachability: nodeStatus.reachability } }),
+      ...(nodeStatus.reachability === undefined
+        ? {}
+        : { ManagerStatus: { Reachability: nodeStatus.reachability } }),
     },
   }))
   fake = engine

@@ -66,7 +66,8 @@ function getRoleStatus(
       : `${hostname} is still part of the manager quorum`
     return runningStatus(detail)
   }
-  if (manager?.reachability === 'reachable') return finalStatus('converged', `${hostname} is a reachable manager`)
+  if (manager?.reachability === 'reachable')
+    return finalStatus('converged', `${hostname} is a reachable manager`)
   if (state !== 'ready') return runningStatus(`${hostname} is ${state}; it becomes a manager once it is back`)
   return runningStatus(
     manager === null
@@ -77,7 +78,8 @@ function getRoleStatus(
 
 /** The managers connect back to a new manager before they admit it. Until then, Docker refuses to demote it. */
 function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): string {
-  const symptom = state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
+  const symptom =
+    state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
   const remedy =
     manager === null
       ? `and ${hostname} will become a manager automatically. It cannot be demoted until then`
@@ -85,8 +87,14 @@ function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): stri
   return `${hostname} ${symptom} the managers probably cannot reach its port 2377/tcp. Open that port, ${remedy}`
 }
 
-const describeSelfDemotion = (name: string): string => `${name} is a worker; this connection needs another manager`
-const runningStatus = (detail: string): FollowStatus => ({ state: 'running', progress: null, detail, log: [] })
+const describeSelfDemotion = (name: string): string =>
+  `${name} is a worker; this connection needs another manager`
+const runningStatus = (detail: string): FollowStatus => ({
+  state: 'running',
+  progress: null,
+  detail,
+  log: [],
+})
 const finalStatus = (state: 'converged' | 'superseded', detail: string): FollowStatus => ({
   state,
   progress: null,

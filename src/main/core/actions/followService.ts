@@ -26,7 +26,12 @@ interface ServiceWithTasks {
   readonly tried: readonly Task[]
 }
 /** Resolves to undefined if the service does not exist. */
-type ServiceReader = (engine: Engine, id: string, nodes: Nodes, signal: AbortSignal) => Promise<ServiceWithTasks | undefined>
+type ServiceReader = (
+  engine: Engine,
+  id: string,
+  nodes: Nodes,
+  signal: AbortSignal,
+) => Promise<ServiceWithTasks | undefined>
 
 interface FollowOptions {
   readonly read?: ServiceReader
@@ -69,7 +74,10 @@ export function followService(
       }
       const policy = raw.Spec.UpdateConfig
       const monitorMs = (policy?.Monitor || DEFAULT_MONITOR_NS) / 1e6
-      return { ...convergence.check({ ...snapshot, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }), timeoutMs }
+      return {
+        ...convergence.check({ ...snapshot, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }),
+        timeoutMs,
+      }
     },
   }
 }
@@ -97,8 +105,10 @@ const READ_TIMEOUT_MS = 25_000
 
 /** Combines the polls of many followed services into about one request per second. */
 export function createBatchReader(): ServiceReader {
-  let next: { readonly ids: Set<string>; readonly readings: Promise<ReadonlyMap<string, ServiceWithTasks>> } | null =
-    null
+  let next: {
+    readonly ids: Set<string>
+    readonly readings: Promise<ReadonlyMap<string, ServiceWithTasks>>
+  } | null = null
   let requestedAt = 0
   return async (engine, id, nodes, signal) => {
     if (next === null) {
@@ -144,7 +154,8 @@ async function withTasks(
   }
   // `_up-to-date` also matches earlier runs of a job that was deployed again without a change.
   const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
-  const isCurrentRun = (task: unknown): boolean => iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
+  const isCurrentRun = (task: unknown): boolean =>
+    iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
   const read = async (
     ids: readonly string[],
     filters: Readonly<Record<string, string[]>>,
@@ -157,7 +168,9 @@ async function withTasks(
     found.flatMap((raw) => {
       const service = services.get(raw.ID)
       const forService = (all: readonly Task[]): Task[] => all.filter(({ serviceId }) => serviceId === raw.ID)
-      return service === undefined ? [] : [[raw.ID, { raw, service, tasks: forService(tasks), tried: forService(tried) }]]
+      return service === undefined
+        ? []
+        : [[raw.ID, { raw, service, tasks: forService(tasks), tried: forService(tried) }]]
     }),
   )
 }

@@ -14,7 +14,10 @@ interface BatchItemResult {
 export interface BatchItem {
   readonly title: string
   /** Throws if the item fails. */
-  run(signal: AbortSignal, tools: StepTools): Promise<BatchItemResult> | AsyncGenerator<StepProgress, BatchItemResult>
+  run(
+    signal: AbortSignal,
+    tools: StepTools,
+  ): Promise<BatchItemResult> | AsyncGenerator<StepProgress, BatchItemResult>
 }
 
 /**

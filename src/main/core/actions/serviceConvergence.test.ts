@@ -146,7 +146,9 @@ test('scaling to 0 converges when no tasks are running', () => {
 })
 
 test('distinguishes a paused update, a rollback and a paused rollback, with the reason from Docker', () => {
-  expect(createPoller()(running(2), { state: 'paused', message: 'update paused due to failure' })).toMatchObject({
+  expect(
+    createPoller()(running(2), { state: 'paused', message: 'update paused due to failure' }),
+  ).toMatchObject({
     state: 'paused',
     detail: 'The update is paused: update paused due to failure',
   })
@@ -158,7 +160,9 @@ test('distinguishes a paused update, a rollback and a paused rollback, with the 
     detail: 'Rolling back: update rolled back due to failure of task x',
   })
   expect(poll(running(3), { state: 'rollback_completed', ...back })).toMatchObject({ state: 'rolledBack' })
-  expect(createPoller({ rollback: true })(running(1), { state: 'rollback_paused', message: 'm' })).toMatchObject({
+  expect(
+    createPoller({ rollback: true })(running(1), { state: 'rollback_paused', message: 'm' }),
+  ).toMatchObject({
     state: 'paused',
   })
 })
@@ -339,7 +343,10 @@ describe('a service that runs once', () => {
   })
 
   test('does not count completed tasks if the restart condition is `any`', () => {
-    expect(createPoller({ replicas: 1 })([done(1)])).toMatchObject({ state: 'running', detail: '0 of 1 running' })
+    expect(createPoller({ replicas: 1 })([done(1)])).toMatchObject({
+      state: 'running',
+      detail: '0 of 1 running',
+    })
   })
 })
 

@@ -105,7 +105,8 @@ export class ServiceConvergence {
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)
       }
       case 'rollback_started':
-        if (isAutoRollback) return runningStatus(counts, `Rolling back: ${this.#causeOf(snapshot) ?? message}`)
+        if (isAutoRollback)
+          return runningStatus(counts, `Rolling back: ${this.#causeOf(snapshot) ?? message}`)
         break
       case 'rollback_completed':
         if (isAutoRollback) return finalStatus('rolledBack', counts, this.#causeOf(snapshot) ?? message)
@@ -141,10 +142,15 @@ export class ServiceConvergence {
       this.#settledTasks = counts.runningTasks
       this.#settledSince ??= snapshot.nowMs
       const confirmed = state === 'completed' || state === 'rollback_completed'
-      const stableMs = Math.max(snapshot.monitorMs, this.#failed.size > 0 ? MIN_STABLE_AFTER_FAILURE_MS : MIN_STABLE_MS)
-      const left = confirmed || counts.runningTasks === '' ? 0 : stableMs - (snapshot.nowMs - this.#settledSince)
+      const stableMs = Math.max(
+        snapshot.monitorMs,
+        this.#failed.size > 0 ? MIN_STABLE_AFTER_FAILURE_MS : MIN_STABLE_MS,
+      )
+      const left =
+        confirmed || counts.runningTasks === '' ? 0 : stableMs - (snapshot.nowMs - this.#settledSince)
       const isUpdating = state === 'updating' || state === 'rollback_started'
-      if (left <= 0 && !isUpdating) return finalStatus('converged', counts, describeConverged(snapshot, counts))
+      if (left <= 0 && !isUpdating)
+        return finalStatus('converged', counts, describeConverged(snapshot, counts))
       const down = isUpdating ? findDownNodes(snapshot) : null
       if (down !== null) return runningStatus(counts, `Waiting: ${down}`)
       const watching = isUpdating
@@ -155,7 +161,10 @@ export class ServiceConvergence {
     this.#settledSince = null
     const failure = this.#failure(snapshot, counts)
     if (failure !== null) return finalStatus('failed', counts, failure)
-    return runningStatus(counts, counts.why === null ? describeProgress(snapshot, counts) : `Waiting: ${counts.why}`)
+    return runningStatus(
+      counts,
+      counts.why === null ? describeProgress(snapshot, counts) : `Waiting: ${counts.why}`,
+    )
   }
 
   /** Why the service cannot converge, or null if it still can. */
@@ -171,7 +180,8 @@ export class ServiceConvergence {
     const waiting = snapshot.tasks.some((task) => task.phase === 'starting' || task.phase === 'pending')
     if (open.length === 0 || waiting) this.#abandonedSince = null
     else this.#abandonedSince ??= snapshot.nowMs
-    const abandoned = this.#abandonedSince !== null && snapshot.nowMs - this.#abandonedSince >= ABANDONED_AFTER_MS
+    const abandoned =
+      this.#abandonedSince !== null && snapshot.nowMs - this.#abandonedSince >= ABANDONED_AFTER_MS
     return abandoned ? `A task failed and was not restarted: ${why}` : null
   }
 
@@ -251,17 +261,25 @@ const runningStatus = ({ progress, log }: TaskCounts, detail: string): FollowSta
   log,
 })
 
-const finalStatus = (state: FollowStatus['state'], { progress, log }: TaskCounts, detail: string): FollowStatus => ({
+const finalStatus = (
+  state: FollowStatus['state'],
+  { progress, log }: TaskCounts,
+  detail: string,
+): FollowStatus => ({
   state,
   progress,
   detail,
   log: [...log, detail],
 })
 
-function describeConverged({ service }: ServiceSnapshot, { progress, completedSlots: { size }, stateLabel }: TaskCounts): string {
+function describeConverged(
+  { service }: ServiceSnapshot,
+  { progress, completedSlots: { size }, stateLabel }: TaskCounts,
+): string {
   const total = progress?.total ?? 0
   if (total === 0) return 'No tasks running, as requested'
-  const tasks = total === 1 ? `1 task ${size === 0 ? 'running' : 'completed'}` : `All ${total} tasks ${stateLabel}`
+  const tasks =
+    total === 1 ? `1 task ${size === 0 ? 'running' : 'completed'}` : `All ${total} tasks ${stateLabel}`
   return service.mode.kind === 'global' ? `${tasks}, one on each eligible node` : tasks
 }
 

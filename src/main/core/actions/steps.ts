@@ -116,7 +116,11 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
     const before = (await step.checkDone?.(tools, limit.signal)) ?? null
     const outcome = before === null ? await consumeStep(tracker, index, tools, limit.signal) : done(before)
     if (outcome.state === 'stopped') {
-      tracker.mark(index, outcome.step?.state ?? 'skipped', outcome.step?.detail ?? 'Stopped before completion')
+      tracker.mark(
+        index,
+        outcome.step?.state ?? 'skipped',
+        outcome.step?.detail ?? 'Stopped before completion',
+      )
       tracker.end ??= stoppedByUser
       return
     }
@@ -142,7 +146,12 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
   }
 }
 
-async function consumeStep(tracker: StepTracker, index: number, tools: StepTools, signal: AbortSignal): Promise<Outcome> {
+async function consumeStep(
+  tracker: StepTracker,
+  index: number,
+  tools: StepTools,
+  signal: AbortSignal,
+): Promise<Outcome> {
   const generator = tracker.step(index).run(tools, signal)
   for (;;) {
     const next = await generator.next()
@@ -191,7 +200,9 @@ class StepTracker {
     this.#closing = summary
     this.stop = AbortSignal.any([signal, this.#halting.signal])
     this.#list = steps.map(({ title }) => ({ title, state: 'waiting', detail: '' }))
-    const indexes = new Map(steps.flatMap(({ id }, index) => (id === undefined ? [] : [[id, index] as const])))
+    const indexes = new Map(
+      steps.flatMap(({ id }, index) => (id === undefined ? [] : [[id, index] as const])),
+    )
     this.#needs = steps.map(({ needs }, index) =>
       needs === undefined ? (index === 0 ? [] : [index - 1]) : needs.map((id) => getStepIndex(indexes, id)),
     )
@@ -406,7 +417,8 @@ export async function* retryRequest<T>(
       const isFailing = error instanceof AppError && error.code === 'engine.failed'
       if (isFailing) failingSince ??= Date.now()
       else if (!hasTimedOut) failingSince = null
-      if (isFailing && Date.now() - (failingSince ?? 0) > SERVER_ERROR_TIMEOUT_MS) throw persistentFailureError(error)
+      if (isFailing && Date.now() - (failingSince ?? 0) > SERVER_ERROR_TIMEOUT_MS)
+        throw persistentFailureError(error)
       const reason = hasTimedOut ? 'it is not responding' : errorMessage(error)
       if (Date.now() >= deadline) throw unreachableError(timeoutMs, reason)
       const detail = `Waiting for the cluster: ${reason}`

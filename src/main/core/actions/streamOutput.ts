@@ -37,7 +37,10 @@ export async function* streamOutput<T>(
 }
 
 /** Splits streamed text into lines. As on a terminal, `\r` also starts a line. */
-export function createLineSplitter(onLine: (line: string) => void): { write(text: string): void; end(): void } {
+export function createLineSplitter(onLine: (line: string) => void): {
+  write(text: string): void
+  end(): void
+} {
   let rest = ''
   return {
     write: (text) => {

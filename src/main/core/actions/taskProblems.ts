@@ -26,7 +26,11 @@ export function describeTaskProblem({ service, tasks, nodes }: ProblemContext): 
 }
 
 /** Why a single task failed, in the same format. */
-export function explainTaskFailure(task: Task, service: ProblemContext['service'], nodes: ProblemContext['nodes']): string {
+export function explainTaskFailure(
+  task: Task,
+  service: ProblemContext['service'],
+  nodes: ProblemContext['nodes'],
+): string {
   const node = task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null)
   return withDockerMessage(describeTaskFailure(task, { node, ports: service.ports }), task.error ?? '')
 }

@@ -4,7 +4,9 @@ import type { StepProgress } from './steps.ts'
 export type ReportProgress = (detail: string, log?: readonly string[]) => void
 
 /** Yields each progress report from `work`, then returns its result or rethrows its error. */
-export async function* withProgress<T>(work: (report: ReportProgress) => Promise<T>): AsyncGenerator<StepProgress, T> {
+export async function* withProgress<T>(
+  work: (report: ReportProgress) => Promise<T>,
+): AsyncGenerator<StepProgress, T> {
   const queue: StepProgress[] = []
   const state = { open: true }
   let wake = (): void => {}

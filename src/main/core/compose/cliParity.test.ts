@@ -14,7 +14,9 @@ describe.each(folders)('the corpus %s', (folder) => {
         const ours = outcomeOf(corpusSource(folder, name), apiVersion)
         expect(ours.refused).toBeNull()
         const native = recorded?.cli.startsWith(cliByApiVersion[apiVersion]) ?? false
-        expect(normalizeForCli(native, ours.requests)).toEqual(normalizeForCli(native, recorded?.requests ?? []))
+        expect(normalizeForCli(native, ours.requests)).toEqual(
+          normalizeForCli(native, recorded?.requests ?? []),
+        )
       },
     )
   })

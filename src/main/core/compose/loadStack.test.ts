@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from './loadStack.ts'
 
-const source = (files: Readonly<Record<string, string>>, overrides: Partial<StackSource> = {}): StackSource => ({
+const source = (
+  files: Readonly<Record<string, string>>,
+  overrides: Partial<StackSource> = {},
+): StackSource => ({
   files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
   compose: [Object.keys(files)[0] ?? ''],
   env: {},

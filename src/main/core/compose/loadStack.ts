@@ -75,9 +75,7 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
     new Set(trees.slice(index + 1).flatMap((tree) => entriesOf(at(tree, section)).map(({ key }) => key)))
   const [first, ...rest] = trees.map((tree, index): ComposeFile => ({
     version,
-    services: entriesOf(at(tree, 'services')).map(({ key, value }) =>
-      serviceOf(reader, context, key, value),
-    ),
+    services: entriesOf(at(tree, 'services')).map(({ key, value }) => serviceOf(reader, context, key, value)),
     networks: networksOf(reader, at(tree, 'networks')),
     volumes: volumesOf(reader, at(tree, 'volumes')),
     secrets: fileObjectsOf(reader, files, 'secret', at(tree, 'secrets'), laterNames(index, 'secrets')),
@@ -91,7 +89,11 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
   return file
 }
 
-function reportConversionProblems(file: ComposeFile, nearestTo: (path: Path) => Span | null, problems: Problems): void {
+function reportConversionProblems(
+  file: ComposeFile,
+  nearestTo: (path: Path) => Span | null,
+  problems: Problems,
+): void {
   for (const { at: path, message, hint } of convertProblems(file))
     problems.error('convert', path, nearestTo(path), message, hint)
 }

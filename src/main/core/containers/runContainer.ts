@@ -23,7 +23,9 @@ const POLL_INTERVAL_MS = 500
 const REMOVE_TIMEOUT_MS = 20_000
 /** A copy reports no progress, can take days for a large volume, and is discarded if it times out. */
 const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
-const inspectSchema = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
+const inspectSchema = z.object({
+  State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }),
+})
 
 /**
  * Creates and starts a container, and always removes it. `body` should request a TTY so that the logs are plain text.

@@ -20,11 +20,15 @@ const startupErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 export const isWorthRetrying = (error: AppError, connectedBefore: boolean): boolean =>
-  error.retryable || (connectedBefore && (startupErrorCodes.has(error.code) || isInconclusiveAuthFailure(error)))
+  error.retryable ||
+  (connectedBefore && (startupErrorCodes.has(error.code) || isInconclusiveAuthFailure(error)))
 
 /**
  * While it boots or shuts down, a server drops every login except root's (pam_nologin) without explicitly
  * rejecting it.
  */
-export const isInconclusiveAuthFailure = ({ code, details }: Pick<AppErrorData, 'code' | 'details'>): boolean =>
+export const isInconclusiveAuthFailure = ({
+  code,
+  details,
+}: Pick<AppErrorData, 'code' | 'details'>): boolean =>
   code === 'ssh.authFailed' && details?.['undecided'] === true

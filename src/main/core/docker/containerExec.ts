@@ -86,7 +86,8 @@ export async function* execStream(
         if (stderr.length < MAX_STDERR_CHARS) stderr += bytes.toString('utf8')
         continue
       }
-      if (isFirst && bytes.subarray(0, execFailedPrefix.length).toString('latin1') === execFailedPrefix) startError = bytes
+      if (isFirst && bytes.subarray(0, execFailedPrefix.length).toString('latin1') === execFailedPrefix)
+        startError = bytes
       else {
         if (startError !== null) yield startError
         startError = null
@@ -105,7 +106,11 @@ export async function* execStream(
 }
 
 /** Never rejects: input errors are passed to the reader of the output stream. */
-async function writeInput(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+async function writeInput(
+  stream: Duplex,
+  input: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<void> {
   const stop = (): void => void stream.destroy(new AppError('cancelled', 'Cancelled.'))
   // The request's abort signal has no effect on a hijacked connection.
   signal.addEventListener('abort', stop, { once: true })

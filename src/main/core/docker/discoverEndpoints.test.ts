@@ -29,9 +29,9 @@ function context(name: string, host: string, tlsFiles: readonly string[] = []): 
   for (const file of tlsFiles) writeFileSync(join(root, 'tls', id, 'docker', file), 'x')
 }
 const discover = async (env?: Record<string, string>, saved: readonly string[] = []) =>
-  (await discoverEndpoints(deps(env), (endpoint) => (saved.includes(addressOf(endpoint)) ? 'saved' : null))).filter(
-    (entry) => !entry.address.startsWith('local /var/run'),
-  )
+  (
+    await discoverEndpoints(deps(env), (endpoint) => (saved.includes(addressOf(endpoint)) ? 'saved' : null))
+  ).filter((entry) => !entry.address.startsWith('local /var/run'))
 
 it('finds all Docker contexts except plain TCP and malformed ones', async () => {
   context('desk', 'unix:///run/user/1000/docker.sock')
@@ -96,8 +96,12 @@ it('finds DOCKER_HOST unless it is a duplicate or uses plain TCP', async () => {
     (await discover({ DOCKER_HOST, XDG_RUNTIME_DIR: join(home, 'none'), ...more })).map(
       ({ source, name, address }) => [source, name, address],
     )
-  expect(await discoverWithHost('ssh://root@10.0.0.1:2200')).toEqual([['context', 'DOCKER_HOST', 'ssh root@10.0.0.1:2200']])
-  expect(await discoverWithHost('unix:///srv/docker.sock')).toEqual([['context', 'DOCKER_HOST', 'local /srv/docker.sock']])
+  expect(await discoverWithHost('ssh://root@10.0.0.1:2200')).toEqual([
+    ['context', 'DOCKER_HOST', 'ssh root@10.0.0.1:2200'],
+  ])
+  expect(await discoverWithHost('unix:///srv/docker.sock')).toEqual([
+    ['context', 'DOCKER_HOST', 'local /srv/docker.sock'],
+  ])
   expect(await discoverWithHost('tcp://10.0.0.3:2376')).toEqual([])
   const certificates = mkdtempSync(join(home, 'certificates-'))
   for (const file of ['ca.pem', 'cert.pem', 'key.pem']) writeFileSync(join(certificates, file), 'x')
@@ -105,6 +109,8 @@ it('finds DOCKER_HOST unless it is a duplicate or uses plain TCP', async () => {
     ['context', 'DOCKER_HOST', 'tls 10.0.0.3:2376'],
   ])
   context('far', 'ssh://root@10.0.0.1')
-  expect(await discoverWithHost('ssh://root@10.0.0.1')).toEqual([['context', 'DOCKER_HOST', 'ssh root@10.0.0.1']])
+  expect(await discoverWithHost('ssh://root@10.0.0.1')).toEqual([
+    ['context', 'DOCKER_HOST', 'ssh root@10.0.0.1'],
+  ])
   for (const invalid of ['', 'what', 'unix://']) expect((await discoverWithHost(invalid)).length).toBe(1)
 })

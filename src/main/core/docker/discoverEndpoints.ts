@@ -18,7 +18,10 @@ type SavedAs = (endpoint: Endpoint) => string | null
  * Lists existing local sockets first, then DOCKER_HOST, contexts and SSH hosts. Opens no connections.
  * @param savedAs returns the ID of the saved connection for an endpoint, if there is one
  */
-export async function discoverEndpoints(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
+export async function discoverEndpoints(
+  deps: DiscoveryDeps,
+  savedAs: SavedAs,
+): Promise<DiscoveredEndpoint[]> {
   const [local, environment, contexts, hosts] = await Promise.all([
     findLocalEngines(deps, savedAs),
     readDockerHost(deps),
@@ -26,7 +29,8 @@ export async function discoverEndpoints(deps: DiscoveryDeps, savedAs: SavedAs): 
     findSshHosts(deps, savedAs),
   ])
   // Like the Docker CLI, treat DOCKER_HOST as a context.
-  const fromEnvironment = environment === null ? [] : [toDiscovered('context', 'DOCKER_HOST', environment, savedAs)]
+  const fromEnvironment =
+    environment === null ? [] : [toDiscovered('context', 'DOCKER_HOST', environment, savedAs)]
   const fromContexts = contexts.map(({ name, endpoint }) => toDiscovered('context', name, endpoint, savedAs))
   const seen = new Set<string>()
   return [...local, ...fromEnvironment, ...fromContexts, ...hosts].filter((each) => {
@@ -67,7 +71,8 @@ async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<Disc
     const hop = await resolveHop(alias, deps)
     if (hop.user === 'git') continue
     const [jump = 'none'] = options.get('proxyjump') ?? []
-    const jumps = jump.toLowerCase() === 'none' ? [] : jump.split(',').map((each) => resolveHop(each.trim(), deps))
+    const jumps =
+      jump.toLowerCase() === 'none' ? [] : jump.split(',').map((each) => resolveHop(each.trim(), deps))
     const found = endpointSchema.safeParse({ kind: 'ssh', host: alias, user: hop.user })
     const shown = endpointSchema.safeParse({ kind: 'ssh', ...hop, jump: await Promise.all(jumps) })
     if (!found.success) continue
@@ -82,7 +87,10 @@ async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<Disc
   return endpoints
 }
 
-async function resolveHop(target: string, deps: DiscoveryDeps): Promise<{ host: string; port: number; user: string }> {
+async function resolveHop(
+  target: string,
+  deps: DiscoveryDeps,
+): Promise<{ host: string; port: number; user: string }> {
   const { host, port, user } = parseSshTarget(target)
   const options = await configuredOptions(host, deps)
   const getOption = (name: string): string | undefined => options.get(name)?.[0]

@@ -14,7 +14,8 @@ it('runs one scan at a time and shares the next scan among waiting callers', asy
     return { body: { LayersSize: 7 } }
   })
   try {
-    const read = (...types: DiskUsageType[]) => readDiskUsage(engine.engine, types, AbortSignal.timeout(20_000))
+    const read = (...types: DiskUsageType[]) =>
+      readDiskUsage(engine.engine, types, AbortSignal.timeout(20_000))
     const first = read('image')
     // Make sure that the next calls arrive during the first scan.
     await vi.waitFor(() => expect(engine.requests).toHaveLength(1))

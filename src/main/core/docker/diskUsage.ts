@@ -47,7 +47,11 @@ const scans = new WeakMap<Engine, Map<string, Scan>>()
  * changes. Docker 20.10 scans everything, regardless of the requested types.
  * @throws AppError see requestJson
  */
-export function readDiskUsage(engine: Engine, types: readonly DiskUsageType[], signal: AbortSignal): Promise<DockerDiskUsage> {
+export function readDiskUsage(
+  engine: Engine,
+  types: readonly DiskUsageType[],
+  signal: AbortSignal,
+): Promise<DockerDiskUsage> {
   const engineScans = scans.get(engine) ?? new Map<string, Scan>()
   scans.set(engine, engineScans)
   const key = types.toSorted().join()
@@ -76,9 +80,16 @@ async function scanWithRetry(engine: Engine, types: readonly DiskUsageType[]): P
   })
 }
 
-async function requestDiskUsage(engine: Engine, types: readonly DiskUsageType[], signal: AbortSignal): Promise<DockerDiskUsage> {
+async function requestDiskUsage(
+  engine: Engine,
+  types: readonly DiskUsageType[],
+  signal: AbortSignal,
+): Promise<DockerDiskUsage> {
   const supports = (api: string): boolean => compareApi(engine.apiVersion, api) >= 0
-  const query = { ...(supports('1.42') ? { type: types } : {}), ...(supports('1.52') ? { verbose: true } : {}) }
+  const query = {
+    ...(supports('1.42') ? { type: types } : {}),
+    ...(supports('1.52') ? { verbose: true } : {}),
+  }
   const about = 'disk usage'
   const request: ReadRequest = { path: '/system/df', query, about, timeoutMs: SCAN_TIMEOUT_MS }
   const response = parseRecord(record, await requestJson(engine, request, signal), about)

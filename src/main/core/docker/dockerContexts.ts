@@ -17,7 +17,9 @@ const metaRecord = z.object({
 })
 
 /** Returns only contexts with a supported transport: unix, npipe, ssh, or tcp with a CA. */
-export async function readDockerContexts(deps: ContextDeps): Promise<Array<{ name: string; endpoint: Endpoint }>> {
+export async function readDockerContexts(
+  deps: ContextDeps,
+): Promise<Array<{ name: string; endpoint: Endpoint }>> {
   const root = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'contexts')
   const ids = await readdir(join(root, 'meta')).catch(() => [])
   const found = await Promise.all(ids.map((id) => readContext(root, id, deps)))

@@ -29,7 +29,13 @@ export async function openSsh(
 ): Promise<EngineLink> {
   const ssh = await SshLink.open(endpoint, secrets, deps, attempt)
   try {
-    const link = await connectEngineOverSsh(ssh, endpoint, deps, attempt, ssh.competesForSessions ? MAX_SESSIONS_WHEN_SHARED : MAX_SESSIONS)
+    const link = await connectEngineOverSsh(
+      ssh,
+      endpoint,
+      deps,
+      attempt,
+      ssh.competesForSessions ? MAX_SESSIONS_WHEN_SHARED : MAX_SESSIONS,
+    )
     return {
       ...link,
       close: (abrupt = false) => {
@@ -97,11 +103,15 @@ async function* listRoutes(
     dial: () => new ChannelSocket((stop) => ssh.streamLocal(path, stop)),
   })
   yield forwarded(configuredSocket)
-  const contextSocket = configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
+  const contextSocket =
+    configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
   if (contextSocket !== null && contextSocket !== configuredSocket) yield forwarded(contextSocket)
   const stdio = (docker: string) => () =>
     new ChannelSocket((stop) =>
-      ssh.exec(inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`), stop),
+      ssh.exec(
+        inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`),
+        stop,
+      ),
     )
   yield { via: 'ssh-dial-stdio', dial: stdio('docker'), maxSockets: sessions }
   // Resolve the path first, because sudo uses its own PATH.

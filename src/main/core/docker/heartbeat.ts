@@ -15,7 +15,11 @@ export interface HeartbeatTiming {
 }
 
 /** A dead connection is detected within intervalMs + silenceMs. */
-export const defaultHeartbeatTiming: HeartbeatTiming = { intervalMs: 2500, silenceMs: 4500, timeoutMs: 30_000 }
+export const defaultHeartbeatTiming: HeartbeatTiming = {
+  intervalMs: 2500,
+  silenceMs: 4500,
+  timeoutMs: 30_000,
+}
 
 /** After a wake, a connection is probably dead, so it gets less time to answer. */
 const RESUME_SILENCE_MS = 2_000

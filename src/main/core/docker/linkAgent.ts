@@ -112,7 +112,8 @@ export class LinkAgent extends http.Agent {
     super.reuseSocket(socket, request)
     request.once('error', (error) => {
       if (!('code' in error && (error.code === 'ECONNRESET' || error.code === 'EPIPE'))) return
-      for (const pooled of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? [])) pooled.destroy()
+      for (const pooled of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? []))
+        pooled.destroy()
     })
   }
 

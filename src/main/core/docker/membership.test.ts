@@ -191,7 +191,11 @@ describe('membership requests', () => {
       if (!(error instanceof AppError)) throw new Error('expected an AppError')
       errorText.push(`${JSON.stringify(error.toData())} ${String(error.cause)}`)
     }
-    for (const message of [dockerMessage, `invalid join token: ${dockerMessage}`, `last manager: ${dockerMessage}`]) {
+    for (const message of [
+      dockerMessage,
+      `invalid join token: ${dockerMessage}`,
+      `last manager: ${dockerMessage}`,
+    ]) {
       await rejectWith(message)
       for (const attempt of attempts) await collectError(attempt)
       await fake.close()

@@ -8,7 +8,8 @@ import { toSwarmError } from './swarmError.ts'
 const messageOf = (error: unknown): string => (typeof error === 'string' ? error : getDockerMessage(error))
 
 /** After 20 s, Docker returns an error but continues joining in the background. */
-export const isStillJoining = (error: unknown): boolean => /join the swarm will continue/i.test(messageOf(error))
+export const isStillJoining = (error: unknown): boolean =>
+  /join the swarm will continue/i.test(messageOf(error))
 
 /** @param about the operation, for example `joining the swarm` */
 export const toMembershipError = (error: unknown, about: string): AppError =>

@@ -22,9 +22,15 @@ const never = new AbortController().signal
 
 describe('the API version', () => {
   it('is the highest that both sides support', () => {
-    expect(selectApiVersion({ Version: '20.10.24', ApiVersion: '1.41', MinAPIVersion: '1.12' }).apiVersion).toBe('1.41')
-    expect(selectApiVersion({ Version: '28.5.1', ApiVersion: '1.51', MinAPIVersion: '1.24' }).apiVersion).toBe('1.51')
-    expect(selectApiVersion({ Version: '29.0.0', ApiVersion: '1.99', MinAPIVersion: '1.44' }).apiVersion).toBe(MAX_API_VERSION)
+    expect(
+      selectApiVersion({ Version: '20.10.24', ApiVersion: '1.41', MinAPIVersion: '1.12' }).apiVersion,
+    ).toBe('1.41')
+    expect(
+      selectApiVersion({ Version: '28.5.1', ApiVersion: '1.51', MinAPIVersion: '1.24' }).apiVersion,
+    ).toBe('1.51')
+    expect(
+      selectApiVersion({ Version: '29.0.0', ApiVersion: '1.99', MinAPIVersion: '1.44' }).apiVersion,
+    ).toBe(MAX_API_VERSION)
   })
   it('cannot be negotiated if Docker is too old or too new', () => {
     expect(() => selectApiVersion({ Version: '19.03', ApiVersion: '1.40' })).toThrow(
@@ -63,7 +69,9 @@ describe('negotiate', () => {
 
 it('measures the ping round trip and rejects an error status', async () => {
   expect(await ping(await respondingWith('OK'), never)).toBeGreaterThan(0)
-  await expect(ping(await respondingWith('', 500), never)).rejects.toMatchObject({ code: 'docker.notRunning' })
+  await expect(ping(await respondingWith('', 500), never)).rejects.toMatchObject({
+    code: 'docker.notRunning',
+  })
 })
 
 it('stops when the signal aborts', async () => {

@@ -27,7 +27,11 @@ const DEFAULT_TIMEOUT_MS = 25_000
  * Sends a GET request and returns the unvalidated JSON response.
  * @throws AppError `engine.notFound` naming `about`, `swarm.*`, `timeout`, `cancelled`, or any code from toAppError
  */
-export async function requestJson(engine: Engine, request: ReadRequest, signal: AbortSignal): Promise<unknown> {
+export async function requestJson(
+  engine: Engine,
+  request: ReadRequest,
+  signal: AbortSignal,
+): Promise<unknown> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(request.timeoutMs ?? DEFAULT_TIMEOUT_MS)])
   try {
     return await retryOnce(() => dial(engine, request, deadline, false), deadline)
@@ -49,7 +53,8 @@ export async function requestItems(
 ): Promise<AsyncIterable<readonly unknown[]>> {
   const idle = new AbortController()
   const deadline = AbortSignal.any([signal, idle.signal])
-  const startTimer = (): NodeJS.Timeout => setTimeout(() => idle.abort(), request.timeoutMs ?? DEFAULT_TIMEOUT_MS)
+  const startTimer = (): NodeJS.Timeout =>
+    setTimeout(() => idle.abort(), request.timeoutMs ?? DEFAULT_TIMEOUT_MS)
   const timer = startTimer()
   try {
     const response = await retryOnce(() => dial(engine, request, deadline, true), deadline)
@@ -103,7 +108,12 @@ export async function requestStream(
   }
 }
 
-function dial(engine: Engine, request: ReadRequest, signal: AbortSignal, isStream: boolean): Promise<unknown> {
+function dial(
+  engine: Engine,
+  request: ReadRequest,
+  signal: AbortSignal,
+  isStream: boolean,
+): Promise<unknown> {
   if (signal.aborted) return Promise.reject(new AppError('cancelled', 'Cancelled.'))
   return new Promise((resolve, reject) => {
     engine.docker.modem.dial(
@@ -124,7 +134,12 @@ function dial(engine: Engine, request: ReadRequest, signal: AbortSignal, isStrea
   })
 }
 
-function toRequestError(error: unknown, request: ReadRequest, signal: AbortSignal, deadline: AbortSignal): AppError {
+function toRequestError(
+  error: unknown,
+  request: ReadRequest,
+  signal: AbortSignal,
+  deadline: AbortSignal,
+): AppError {
   if (signal.aborted) return new AppError('cancelled', 'Cancelled.', { cause: error })
   if (deadline.aborted) {
     return new AppError(

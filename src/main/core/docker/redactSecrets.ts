@@ -5,7 +5,10 @@ const secretPattern = /SWMTKN-[A-Za-z0-9]+-[A-Za-z0-9-]+|SWMKEY-[0-9]+-[A-Za-z0-
 
 /** Shortens every join token and unlock key to its prefix. */
 export const redactSwarmSecrets = (text: string): string =>
-  text.replaceAll(secretPattern, (secret) => `${/^SWM(?:TKN|KEY)-\d/.exec(secret)?.[0] ?? secret.slice(0, 6)}-…`)
+  text.replaceAll(
+    secretPattern,
+    (secret) => `${/^SWM(?:TKN|KEY)-\d/.exec(secret)?.[0] ?? secret.slice(0, 6)}-…`,
+  )
 
 /** Redacts the message, hint and details. Drops the cause, which may also contain secrets. */
 export function withoutSecrets(error: AppError): AppError

@@ -47,7 +47,9 @@ it('retries a read request exactly once', async () => {
   const once = await startFlakyEngine(1)
   expect(await requestJson(once.engine, { path: '/nodes', about: 'the nodes' }, signal)).toEqual([])
   const always = await startFlakyEngine(9)
-  await expect(requestJson(always.engine, { path: '/nodes', about: 'the nodes' }, signal)).rejects.toMatchObject({
+  await expect(
+    requestJson(always.engine, { path: '/nodes', about: 'the nodes' }, signal),
+  ).rejects.toMatchObject({
     code: 'link.lost',
   })
   expect([once.asked(), always.asked()]).toEqual([2, 2])

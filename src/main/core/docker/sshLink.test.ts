@@ -140,7 +140,9 @@ describe('keyboard-interactive authentication', () => {
     expect(link.state).toMatchObject({ state: 'failed', nextTryAt: null })
   })
   it('reports ssh.secretNeeded in a connection test', async () => {
-    expect(await getConnectError(to(await serve({ login }), interactive))).toMatchObject({ code: 'ssh.secretNeeded' })
+    expect(await getConnectError(to(await serve({ login }), interactive))).toMatchObject({
+      code: 'ssh.secretNeeded',
+    })
   })
   it('answers a single hidden prompt with the password', async () => {
     const server = await serve({
@@ -235,7 +237,9 @@ describe('a server with several host keys', () => {
   })
   it('is rejected if no key matches the pin', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login })
-    expect(await getConnectError(to(server, { ...interactive, hostKey: `SHA256:${'A'.repeat(43)}` }))).toMatchObject({
+    expect(
+      await getConnectError(to(server, { ...interactive, hostKey: `SHA256:${'A'.repeat(43)}` })),
+    ).toMatchObject({
       code: 'ssh.hostKeyChanged',
       details: { keyType: 'ssh-ed25519' },
     })
@@ -264,7 +268,12 @@ it('finds rootless Docker through the SSH user’s Docker context', async () => 
     }),
   })
   const found = (overrides: object) =>
-    testConnection(to(server, { ...interactive, ...overrides }), { hops: [] }, deps, new AbortController().signal)
+    testConnection(
+      to(server, { ...interactive, ...overrides }),
+      { hops: [] },
+      deps,
+      new AbortController().signal,
+    )
   expect(await found({})).toMatchObject({ via: 'ssh-stream', nodeName: 'fake' })
   await expect(found({ socket: '/run/other.sock' })).rejects.toBeInstanceOf(AppError)
 })
@@ -369,7 +378,9 @@ describe('a non-SSH server', () => {
 
 it('fails authentication if there is no agent or key', async () => {
   const server = await serve({ login: (context) => context.reject(['publickey']) })
-  expect(await getConnectError(to(server, { auth: { kind: 'auto' } }))).toMatchObject({ code: 'ssh.authFailed' })
+  expect(await getConnectError(to(server, { auth: { kind: 'auto' } }))).toMatchObject({
+    code: 'ssh.authFailed',
+  })
 })
 
 describe('a server that does not accept keys', () => {

@@ -96,7 +96,9 @@ export class SshLink {
 
   /** Like `exec`, but with a TTY. */
   async terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel> {
-    return this.#track(await retryWhileRefused(() => this.#session.client.terminal(command, size, signal), signal))
+    return this.#track(
+      await retryWhileRefused(() => this.#session.client.terminal(command, size, signal), signal),
+    )
   }
 
   /**

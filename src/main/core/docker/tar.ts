@@ -29,7 +29,10 @@ export async function* createTarStream(
   for await (const chunk of archive) if (chunk instanceof Uint8Array) yield chunk
 }
 
-async function addEntries(archive: Pack, entries: AsyncIterable<TarEntry> | Iterable<TarEntry>): Promise<void> {
+async function addEntries(
+  archive: Pack,
+  entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,
+): Promise<void> {
   // A fixed default mtime keeps the archive reproducible.
   for await (const { path, mode, owner, mtime = new Date(0), content } of entries) {
     const common = { name: path, mode, mtime, ...owner }

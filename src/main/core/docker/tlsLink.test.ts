@@ -136,7 +136,10 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
 
   it('connects with valid files and expands ~ in paths', async () => {
     const port = await startEngine('server')
-    expect(await test(createEndpoint(port, { ca: '~/ca.pem' }))).toMatchObject({ via: 'tls', nodeName: 'fake' })
+    expect(await test(createEndpoint(port, { ca: '~/ca.pem' }))).toMatchObject({
+      via: 'tls',
+      nodeName: 'fake',
+    })
   })
   it('reports the earliest certificate expiry', async () => {
     const target = createEndpoint(await startEngine('server'))
@@ -148,7 +151,9 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
   })
   it('connects without a client certificate unless the server requires one', async () => {
     const none = { cert: '', key: '' }
-    expect(await test(createEndpoint(await startEngine('server', false), none))).toMatchObject({ nodeName: 'fake' })
+    expect(await test(createEndpoint(await startEngine('server', false), none))).toMatchObject({
+      nodeName: 'fake',
+    })
     await expect(test(createEndpoint(await startEngine('server'), none))).rejects.toMatchObject({
       code: 'tls.mismatch',
       message: expect.stringContaining('requires a client certificate'),
@@ -166,7 +171,10 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
     })
   })
   it('reports a rejected client certificate', async () => {
-    const target = createEndpoint(await startEngine('server'), { cert: pathOf('impostor.pem'), key: pathOf('impostor.key') })
+    const target = createEndpoint(await startEngine('server'), {
+      cert: pathOf('impostor.pem'),
+      key: pathOf('impostor.key'),
+    })
     await expect(test(target)).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
   it('reports tls.mismatch for a plain HTTP server', async () => {
@@ -184,7 +192,9 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
     })
   })
   it('fails before connecting if the certificate does not match the key', async () => {
-    await expect(test(createEndpoint(1, { key: pathOf('impostor.key') }))).rejects.toMatchObject({ code: 'tls.mismatch' })
+    await expect(test(createEndpoint(1, { key: pathOf('impostor.key') }))).rejects.toMatchObject({
+      code: 'tls.mismatch',
+    })
   })
   it('fails before connecting if a file is missing or not PEM', async () => {
     await expect(test(createEndpoint(1, { ca: pathOf('none.pem') }))).rejects.toMatchObject({

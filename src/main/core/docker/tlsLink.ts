@@ -42,7 +42,10 @@ export async function openTls(
     // A non-TLS server may wait for more data instead of failing. Time out early so that the error is specific.
     let handshakeTimer: NodeJS.Timeout | undefined
     socket.once('connect', () => {
-      handshakeTimer = setTimeout(() => socket.destroy(createHandshakeTimeoutError(address)), HANDSHAKE_TIMEOUT_MS)
+      handshakeTimer = setTimeout(
+        () => socket.destroy(createHandshakeTimeoutError(address)),
+        HANDSHAKE_TIMEOUT_MS,
+      )
     })
     socket.once('secureConnect', () => {
       clearTimeout(handshakeTimer)
@@ -134,16 +137,23 @@ function toTlsError(
   const error = cause instanceof Error ? cause : new Error(String(cause))
   const code = 'code' in error ? String(error.code) : ''
   const unreachable = (reason: string): AppError =>
-    new AppError('docker.unreachable', `${address} ${reason}.`, { cause, hint: localNetworkHint(cause, platform) })
+    new AppError('docker.unreachable', `${address} ${reason}.`, {
+      cause,
+      hint: localNetworkHint(cause, platform),
+    })
   if (code === 'ECONNREFUSED') return unreachable('refused the connection: nothing is listening on that port')
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return unreachable('cannot be resolved to an address')
   if (code === 'ETIMEDOUT') return unreachable('is not responding')
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH')
     return unreachable('is unreachable: no route to host')
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return new AppError('tls.mismatch', `The certificate of ${address} was issued for a different hostname.`, {
-      cause,
-    })
+    return new AppError(
+      'tls.mismatch',
+      `The certificate of ${address} was issued for a different hostname.`,
+      {
+        cause,
+      },
+    )
   if (code === 'CERT_HAS_EXPIRED')
     return new AppError('tls.mismatch', `The certificate of ${address} has expired.`, { cause })
   if (/SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/.test(code))

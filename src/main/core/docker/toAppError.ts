@@ -47,7 +47,9 @@ export function toAppError(error: unknown, about: string): AppError {
     isInterruptedDial(error) ||
     /socket hang up|^aborted$|Not connected|Channel open failure|No response from server/i.test(error.message)
   )
-    return new AppError('link.lost', formatMessage(about, 'the connection to Docker was lost'), { cause: error })
+    return new AppError('link.lost', formatMessage(about, 'the connection to Docker was lost'), {
+      cause: error,
+    })
   // An exit of `docker system dial-stdio` is the equivalent of a refused socket connection.
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || error instanceof CommandEnded)
     return new AppError('docker.notRunning', formatMessage(about, 'Docker is not accepting connections'), {
@@ -66,7 +68,9 @@ export function toAppError(error: unknown, about: string): AppError {
       cause: error,
     })
   if (code.startsWith('HPE_'))
-    return new AppError('docker.notAnEngine', formatMessage(about, 'the response is not HTTP'), { cause: error })
+    return new AppError('docker.notAnEngine', formatMessage(about, 'the response is not HTTP'), {
+      cause: error,
+    })
   return new AppError('internal', formatMessage(about, error.message), { cause: error })
 }
 
@@ -108,4 +112,5 @@ function codeOf(status: number, text: string): ErrorCode {
   return 'engine.failed'
 }
 
-const formatMessage = (about: string, text: string): string => `${about}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`
+const formatMessage = (about: string, text: string): string =>
+  `${about}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`

@@ -81,7 +81,9 @@ it('rejects immediately if the grace period has passed', async () => {
 it('stops waiting when the signal aborts', async () => {
   const connection = createFakeConnection(reconnecting(ago(0)))
   const controller = new AbortController()
-  const result = expect(waitUntilReady(connection, controller.signal)).rejects.toMatchObject({ code: 'cancelled' })
+  const result = expect(waitUntilReady(connection, controller.signal)).rejects.toMatchObject({
+    code: 'cancelled',
+  })
   controller.abort()
   await result
   expect(vi.getTimerCount()).toBe(0)

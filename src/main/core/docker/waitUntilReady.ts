@@ -18,7 +18,11 @@ interface Waitable {
 const RECONNECT_GRACE_MS = 5000
 
 /** @throws AppError see EngineConnection.ready */
-export function waitUntilReady(connection: Waitable, signal: AbortSignal, timeoutMs = 10_000): Promise<Engine> {
+export function waitUntilReady(
+  connection: Waitable,
+  signal: AbortSignal,
+  timeoutMs = 10_000,
+): Promise<Engine> {
   return new Promise((resolve, reject) => {
     const cleanUp = (): void => {
       clearTimeout(timer)

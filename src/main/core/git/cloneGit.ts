@@ -57,7 +57,16 @@ export async function withClone<T>(
     const clone = join(folder, 'clone')
     // completeClone fetches Git LFS files later.
     const env: RunOptions['env'] = location.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
-    const run = { folder, deps, limit, signal, url: inputUrl, what: 'cloned', limitMs: CLONE_TIMEOUT_MS, env } as const
+    const run = {
+      folder,
+      deps,
+      limit,
+      signal,
+      url: inputUrl,
+      what: 'cloned',
+      limitMs: CLONE_TIMEOUT_MS,
+      env,
+    } as const
     const git = (...args: string[]) => runGit(args, run)
     const isPlain = await isPlainFolder(inputUrl)
     const url = isPlain ? await snapshotFolder(inputUrl, folder, git) : inputUrl
@@ -166,7 +175,9 @@ export async function getLatestCommit(
   )
   const commit = names.map((name) => found.get(name)).find((each) => each !== undefined)
   if (commit === undefined)
-    throw new AppError('git.failed', `${redactUrl(url)} has no branch or tag ${ref || 'HEAD'}.`, { field: 'ref' })
+    throw new AppError('git.failed', `${redactUrl(url)} has no branch or tag ${ref || 'HEAD'}.`, {
+      field: 'ref',
+    })
   return commit
 }
 
@@ -207,7 +218,16 @@ export async function withHistory<T>(
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
   const git: Git = (args, options) => {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
-    return runGit(args, { folder, deps, limit, signal, url, operation: 'read', timeoutMs: QUERY_TIMEOUT_MS, ...options })
+    return runGit(args, {
+      folder,
+      deps,
+      limit,
+      signal,
+      url,
+      operation: 'read',
+      timeoutMs: QUERY_TIMEOUT_MS,
+      ...options,
+    })
   }
   try {
     const history = ['--bare', '--no-local', '--depth', String(depth), `--filter=${filter}`]
@@ -258,11 +278,17 @@ export const commitsSince = (
   withHistory(location, { depth: MAX_COMMITS, filter: 'blob:none' }, deps, signal, async (git) => {
     const recent = (await git(['rev-list', 'HEAD'])).split('\n')
     if (!recent.includes(commit)) return []
-    return parseCommitLog(await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]))
+    return parseCommitLog(
+      await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]),
+    )
   })
 
 /** Lists branch and tag names. A folder that is not a repository has none. Errors: see `getLatestCommit`. */
-export async function listRefs(inputUrl: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryRefs> {
+export async function listRefs(
+  inputUrl: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryRefs> {
   const url = validateGitAddress(inputUrl)
   if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
   const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
@@ -313,10 +339,23 @@ export const createGitRunner =
   (folder: string, deps: GitDeps, signal: AbortSignal): Git =>
   (args, options) => {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
-    return runGit(args, { folder, deps, limit, signal, url: folder, operation: 'read', timeoutMs: QUERY_TIMEOUT_MS, ...options })
+    return runGit(args, {
+      folder,
+      deps,
+      limit,
+      signal,
+      url: folder,
+      operation: 'read',
+      timeoutMs: QUERY_TIMEOUT_MS,
+      ...options,
+    })
   }
 
-export async function getHeadCommit(root: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryCommit> {
+export async function getHeadCommit(
+  root: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryCommit> {
   const output = await createGitRunner(root, deps, signal)(['log', '-1', '--format=%H%n%s%n%an%n%cI'])
   const [commit = '', subject = '', by = '', at = ''] = output.split('\n')
   return { commit, subject, by, at }
@@ -405,24 +444,30 @@ async function runGit(
     ...getCredentialEnv(url, deps),
     ...options,
   }
-  const {
-    code,
-    stdout,
-    stderr,
-  } = await runProcess(['git', ...GIT_OPTIONS, ...args], { cwd: folder, env, signal: limit }).catch(
-    (cause: unknown) => {
-      throw isProgramMissing(cause)
-        ? new AppError('git.missing', 'Git was not found on this computer.', { cause })
-        : new AppError('git.failed', 'Git could not be started.', { cause })
-    },
-  )
+  const { code, stdout, stderr } = await runProcess(['git', ...GIT_OPTIONS, ...args], {
+    cwd: folder,
+    env,
+    signal: limit,
+  }).catch((cause: unknown) => {
+    throw isProgramMissing(cause)
+      ? new AppError('git.missing', 'Git was not found on this computer.', { cause })
+      : new AppError('git.failed', 'Git could not be started.', { cause })
+  })
   if (signal.aborted) throw new AppError('cancelled', 'Cancelled.')
   if (limit.aborted)
-    throw new AppError('git.failed', `${redactUrl(url)} could not be ${operation} within ${timeoutMs / 1000} s.`, {
-      hint: 'Check the network connection to the repository.',
-    })
+    throw new AppError(
+      'git.failed',
+      `${redactUrl(url)} could not be ${operation} within ${timeoutMs / 1000} s.`,
+      {
+        hint: 'Check the network connection to the repository.',
+      },
+    )
   const server = gitServerOf(url)
-  if (code !== 0 && server !== null && /could not read Username|Authentication failed|error: 403/.test(stderr))
+  if (
+    code !== 0 &&
+    server !== null &&
+    /could not read Username|Authentication failed|error: 403/.test(stderr)
+  )
     throw new AppError(
       'git.loginNeeded',
       deps.gitLogin?.(server)
@@ -431,10 +476,14 @@ async function runGit(
       { field: 'url' },
     )
   if (code !== 0)
-    throw new AppError('git.failed', `${redactUrl(url)} could not be ${operation}: ${parseFailureReason(stderr)}.`, {
-      ...getSshHint(stderr, url),
-      details: { said: stderr.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
-    })
+    throw new AppError(
+      'git.failed',
+      `${redactUrl(url)} could not be ${operation}: ${parseFailureReason(stderr)}.`,
+      {
+        ...getSshHint(stderr, url),
+        details: { said: stderr.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
+      },
+    )
   const isTooLong = stdout.length > MAX_OUTPUT_CHARS && fullOutput !== true
   return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', MAX_OUTPUT_CHARS) + 1) : stdout
 }

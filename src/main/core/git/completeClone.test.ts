@@ -34,8 +34,11 @@ function createRepository(name: string, files: Readonly<Record<string, string>>)
   return folder
 }
 const read = (url: string, path: string, gitEnv = env): Promise<string> =>
-  withClone({ url, ref: '', path: '', whole: true }, { env: gitEnv }, new AbortController().signal, async (at) =>
-    readFileSync(join(at, path), 'utf8'),
+  withClone(
+    { url, ref: '', path: '', whole: true },
+    { env: gitEnv },
+    new AbortController().signal,
+    async (at) => readFileSync(join(at, path), 'utf8'),
   )
 
 it('checks out submodules at their pinned commits and names a submodule that cannot be fetched', async () => {

@@ -28,7 +28,10 @@ export async function completeClone(root: string, url: string, git: Git): Promis
       await submoduleGit(['init', '-q'])
       await submoduleGit(['fetch', '-q', '--depth', '1', '--', checked, commit])
       await submoduleGit(['checkout', '-q', 'FETCH_HEAD', '--'])
-      indexes.push(await readGitIndex(folder, submoduleGit), ...(await completeClone(folder, checked, submoduleGit)))
+      indexes.push(
+        await readGitIndex(folder, submoduleGit),
+        ...(await completeClone(folder, checked, submoduleGit)),
+      )
       await rm(join(folder, '.git'), { recursive: true, force: true })
     } catch (error) {
       throw error instanceof AppError && error.code.startsWith('git.')

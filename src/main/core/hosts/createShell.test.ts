@@ -111,7 +111,9 @@ describe('script input', () => {
     async function* endless(): AsyncGenerator<Uint8Array> {
       for (;;) yield new Uint8Array(100_000)
     }
-    expect(await shell.runOrThrow('head -c 10 | wc -c', { signal: never, input: endless() })).toMatch(/^\s*10\n/)
+    expect(await shell.runOrThrow('head -c 10 | wc -c', { signal: never, input: endless() })).toMatch(
+      /^\s*10\n/,
+    )
   })
   it('stops the script if it throws', async () => {
     async function* failing(): AsyncGenerator<Uint8Array> {

@@ -22,7 +22,11 @@ export interface RunningCommand {
 }
 
 /** @param longRunning see ShellOptions */
-export type StartCommand = (command: ShellCommand, signal: AbortSignal, longRunning: boolean) => Promise<RunningCommand>
+export type StartCommand = (
+  command: ShellCommand,
+  signal: AbortSignal,
+  longRunning: boolean,
+) => Promise<RunningCommand>
 
 const MAX_OUTPUT_CHARS = 1024 * 1024
 /** If a background process holds the output open after exit, stop waiting this long after the last output. */
@@ -38,10 +42,13 @@ export function createShell(login: string, start: StartCommand, sudo: SudoPasswo
       const all = Promise.all([stdout.read(session.stdout), stderr.read(session.stderr)])
       const completed = all.then(() => session.ended)
       const exitedAndQuiet = session.status.then(async (code) => {
-        while (Math.max(stdout.lastOutputAt, stderr.lastOutputAt) + OUTPUT_GRACE_MS > performance.now()) await pause(200)
+        while (Math.max(stdout.lastOutputAt, stderr.lastOutputAt) + OUTPUT_GRACE_MS > performance.now())
+          await pause(200)
         return code
       })
-      const code = await session.outcome(Promise.race([completed, exitedAndQuiet, session.ended.then(() => completed)]))
+      const code = await session.outcome(
+        Promise.race([completed, exitedAndQuiet, session.ended.then(() => completed)]),
+      )
       session.assertStarted()
       return { code, stdout: stdout.text, stderr: stderr.text }
     } finally {
@@ -143,7 +150,11 @@ async function startSession(
 }
 
 /** Writes the script and its input. It is not an error if the command exits without reading everything. */
-async function writeInput(stdin: Writable, { preface, stream }: ShellCommand, signal: AbortSignal): Promise<void> {
+async function writeInput(
+  stdin: Writable,
+  { preface, stream }: ShellCommand,
+  signal: AbortSignal,
+): Promise<void> {
   stdin.on('error', () => {})
   stdin.write(preface)
   if (stream === null) return

@@ -33,7 +33,12 @@ export class EngineHost implements Host {
   #isNode: boolean | null
   #closed = false
 
-  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: LinkDeps, rejectedPasswords: RejectedPasswords) {
+  constructor(
+    endpoint: Endpoint,
+    secrets: EndpointSecrets,
+    deps: LinkDeps,
+    rejectedPasswords: RejectedPasswords,
+  ) {
     this.address = hostAddress(endpoint)
     this.#env = deps.env
     this.#isNode = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
@@ -144,7 +149,11 @@ export class EngineHost implements Host {
 
 const createClosedError = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')
 
-async function startLocalCommand(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<RunningCommand> {
+async function startLocalCommand(
+  command: ShellCommand,
+  signal: AbortSignal,
+  env: LinkDeps['env'],
+): Promise<RunningCommand> {
   signal.throwIfAborted()
   const child = startProcess(['/bin/sh', ...command.args], { env })
   let hasExited = false

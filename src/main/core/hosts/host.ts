@@ -113,4 +113,8 @@ export interface Host {
 }
 
 /** @param getPrompter called on each connect to get the handler for login prompts, if any */
-export type OpenHost = (endpoint: Endpoint, secrets: EndpointSecrets, getPrompter?: () => PromptUser | null) => Host
+export type OpenHost = (
+  endpoint: Endpoint,
+  secrets: EndpointSecrets,
+  getPrompter?: () => PromptUser | null,
+) => Host

@@ -38,9 +38,15 @@ describe.skipIf(!hasLab)('a lab host', () => {
   it('runs scripts as root and reaches Docker over the same connection', async () => {
     const machine = host(sshTo(2))
     const shell = await machine.shell(neverAborted)
-    expect(await shell.runOrThrow('id -un; hostname', { signal: neverAborted, asRoot: true })).toBe('root\nnode2\n')
+    expect(await shell.runOrThrow('id -un; hostname', { signal: neverAborted, asRoot: true })).toBe(
+      'root\nnode2\n',
+    )
     const connections = async () =>
-      Number(await shell.runOrThrow('ss -Htn state established "( sport = :22 )" | wc -l', { signal: neverAborted }))
+      Number(
+        await shell.runOrThrow('ss -Htn state established "( sport = :22 )" | wc -l', {
+          signal: neverAborted,
+        }),
+      )
     const before = await connections()
     expect((await machine.engine(neverAborted)).apiVersion).toBe(apiVersion())
     // The count drops if a connection from an earlier test was still closing.
@@ -56,7 +62,9 @@ describe.skipIf(!hasLab)('a lab host', () => {
   })
   it('provides a shell to a user without Docker access', async () => {
     const machine = host(guest(), 'guest')
-    expect(await (await machine.shell(neverAborted)).runOrThrow('id -un', { signal: neverAborted })).toBe('guest\n')
+    expect(await (await machine.shell(neverAborted)).runOrThrow('id -un', { signal: neverAborted })).toBe(
+      'guest\n',
+    )
     await expect(machine.engine(neverAborted)).rejects.toMatchObject({ code: 'docker.permission' })
   })
   it('uploads and downloads binary data intact', async () => {
@@ -163,7 +171,9 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
     it('reports a shell that runs no commands', async () => {
       setLoginShell('/usr/sbin/nologin')
       const shell = await host(guest(), 'guest').shell(neverAborted)
-      await expect(shell.run('echo out', { signal: neverAborted })).rejects.toMatchObject({ code: 'host.noShell' })
+      await expect(shell.run('echo out', { signal: neverAborted })).rejects.toMatchObject({
+        code: 'host.noShell',
+      })
     })
   })
 
@@ -194,7 +204,9 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       labScript('heal', 'node3')
     }
     await eventually(async () =>
-      expect(await (await machine.shell(neverAborted)).runOrThrow('hostname', { signal: neverAborted })).toBe('node3\n'),
+      expect(await (await machine.shell(neverAborted)).runOrThrow('hostname', { signal: neverAborted })).toBe(
+        'node3\n',
+      ),
     )
   })
   it('fails running scripts when it crashes, and reconnects once it is up', async () => {
@@ -213,12 +225,17 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       labScript('start', 'node3')
     }
     await eventually(async () =>
-      expect(await (await machine.shell(neverAborted)).runOrThrow('hostname', { signal: neverAborted })).toBe('node3\n'),
+      expect(await (await machine.shell(neverAborted)).runOrThrow('hostname', { signal: neverAborted })).toBe(
+        'node3\n',
+      ),
     )
     await eventually(async () => expect((await machine.engine(neverAborted)).apiVersion).toBe(apiVersion()))
   })
   it('closes the connection only when idle, and reopens it on demand', async () => {
-    const machine = new SshHost(sshTo(2), { hops: [] }, deps, { rejectedPasswords: new RejectedPasswords(), idleMs: 300 })
+    const machine = new SshHost(sshTo(2), { hops: [] }, deps, {
+      rejectedPasswords: new RejectedPasswords(),
+      idleMs: 300,
+    })
     open.push(machine)
     const shell = await machine.shell(neverAborted)
     expect(await shell.runOrThrow('sleep 1; echo done', { signal: neverAborted })).toBe('done\n')

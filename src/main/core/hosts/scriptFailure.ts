@@ -3,7 +3,12 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ScriptOutput } from './skipPreamble.ts'
 import { classifySudoError } from './sudoPassword.ts'
 
-export function createNotStartedError(login: string, asRoot: boolean, stdout: ScriptOutput, stderr: ScriptOutput): AppError {
+export function createNotStartedError(
+  login: string,
+  asRoot: boolean,
+  stdout: ScriptOutput,
+  stderr: ScriptOutput,
+): AppError {
   // Use only the last paragraph, because sudo may print its lecture before the first prompt.
   const said = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
   if (stdout.reachedShell() && asRoot) {

@@ -92,11 +92,21 @@ export function buildShellCommand(
   const { asRoot, input } = options
   const password = asRoot ? options.password : null
   const marker = randomBytes(12).toString('hex')
-  const text = typeof input === 'string' && input.length <= MAX_TEXT_INPUT_CHARS && !input.includes('\0') ? input : null
+  const text =
+    typeof input === 'string' && input.length <= MAX_TEXT_INPUT_CHARS && !input.includes('\0') ? input : null
   const mode = input === null ? 'alone' : text === null ? 'stream' : 'text'
   const countLines = (value: string | null): string => String(value === null ? 0 : value.split('\n').length)
   return {
-    args: ['-c', buildOuterScript(asRoot, password !== null), 'sh', innerScript, marker, countLines(script), mode, countLines(text)],
+    args: [
+      '-c',
+      buildOuterScript(asRoot, password !== null),
+      'sh',
+      innerScript,
+      marker,
+      countLines(script),
+      mode,
+      countLines(text),
+    ],
     preface: `${password === null ? '' : `${password}\n${password}\n`}${marker}\n${script}\n${text === null ? '' : `${text}\n`}`,
     stream: input !== null && text === null ? input : null,
     hasWatchdog: mode !== 'stream',

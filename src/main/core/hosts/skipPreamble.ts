@@ -13,7 +13,10 @@ export interface ScriptOutput {
 
 const MAX_PREAMBLE_BYTES = 64 * 1024
 
-export function skipPreamble(stream: AsyncIterable<unknown>, { scriptMarker, shellMarker }: ShellCommand): ScriptOutput {
+export function skipPreamble(
+  stream: AsyncIterable<unknown>,
+  { scriptMarker, shellMarker }: ShellCommand,
+): ScriptOutput {
   let head = Buffer.alloc(0)
   let hasStarted = false
   async function* readChunks(): AsyncGenerator<Uint8Array> {

@@ -44,7 +44,11 @@ it('an immediate command failure is not reported as a lost connection', async ()
 
 it('retries while the server still counts closed sessions', async () => {
   const host = await startHost(
-    (marker) => ({ stdout: `\n${marker}-\n${marker}+\nhere\n`, stderr: `\n${marker}-\n${marker}+\n`, status: 0 }),
+    (marker) => ({
+      stdout: `\n${marker}-\n${marker}+\nhere\n`,
+      stderr: `\n${marker}-\n${marker}+\n`,
+      status: 0,
+    }),
     3,
   )
   const shell = await host.shell(never)
@@ -57,7 +61,9 @@ it('releases script slots if the server rejects every session', async () => {
   const shell = await host.shell(never)
   for (const _ of [1, 2]) {
     // Fill every script slot.
-    const all = await Promise.allSettled(Array.from({ length: 5 }, () => shell.runOrThrow(':', { signal: never })))
+    const all = await Promise.allSettled(
+      Array.from({ length: 5 }, () => shell.runOrThrow(':', { signal: never })),
+    )
     for (const each of all)
       expect(each).toMatchObject({
         status: 'rejected',

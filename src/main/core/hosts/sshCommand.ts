@@ -26,7 +26,9 @@ export async function startSshCommand(
   } catch (cause) {
     release()
     if (signal.aborted) throw cause
-    const reason = isRefused(cause) ? 'the SSH server does not allow more sessions' : 'the connection was lost'
+    const reason = isRefused(cause)
+      ? 'the SSH server does not allow more sessions'
+      : 'the connection was lost'
     throw new AppError('link.lost', `Could not start a command on ${name}: ${reason}.`, { cause })
   }
   let hasExited = false

@@ -81,7 +81,9 @@ export class SshHostConnection {
     this.#log = deps.log
     this.#onResume = deps.onResume
     this.#currentIdleTimeoutMs = this.#idleMs
-    const limits = ssh.competesForSessions ? sharedSessionLimits : { scripts: MAX_SCRIPTS, dialStdio: MAX_DIAL_STDIO_SESSIONS }
+    const limits = ssh.competesForSessions
+      ? sharedSessionLimits
+      : { scripts: MAX_SCRIPTS, dialStdio: MAX_DIAL_STDIO_SESSIONS }
     this.#slots = new Semaphore(limits.scripts)
     this.#maxTerminals = limits.scripts - RESERVED_SCRIPT_SLOTS
     this.ended = new Promise((resolve) => {

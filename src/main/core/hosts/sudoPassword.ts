@@ -100,12 +100,17 @@ export class SudoPassword {
     if (this.#password === null || !needsRoot(error) || this.#getCooldownError() !== null) return
     this.#isVerified = false
     const isWrong = error.details?.['sudo'] === 'refused'
-    this.#rejection = { error, until: performance.now() + (isWrong ? WRONG_PASSWORD_COOLDOWN_MS : COOLDOWN_MS) }
+    this.#rejection = {
+      error,
+      until: performance.now() + (isWrong ? WRONG_PASSWORD_COOLDOWN_MS : COOLDOWN_MS),
+    }
     if (isWrong) this.#rejectedPasswords.set(this.#login, this.#password, this.#rejection)
   }
 
   #getCooldownError(): AppError | null {
-    return this.#rejection !== null && performance.now() < this.#rejection.until ? this.#rejection.error : null
+    return this.#rejection !== null && performance.now() < this.#rejection.until
+      ? this.#rejection.error
+      : null
   }
 }
 

@@ -45,7 +45,8 @@ function parseVersion(tag: string, path = ''): Version | null {
 
 export const looksLikeVersion = (tag: string): boolean => parseVersion(tag) !== null
 
-export const isNewerVersion = (tag: string, than: string): boolean => findNewerVersions(than, [tag], '').length > 0
+export const isNewerVersion = (tag: string, than: string): boolean =>
+  findNewerVersions(than, [tag], '').length > 0
 
 /**
  * The tags to offer, best first: the newest within the same major version, or else the newest of each later major version.

@@ -55,7 +55,8 @@ export async function resolveImage(
         : { ...anonymous, isLoginRefused: true, warning: `${reason}, so ${image} was looked up anonymously.` }
     }
     const isMissing =
-      (error instanceof AppError && error.code === 'engine.notFound') || NOT_FOUND_PATTERN.test(errorMessage(error))
+      (error instanceof AppError && error.code === 'engine.notFound') ||
+      NOT_FOUND_PATTERN.test(errorMessage(error))
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`

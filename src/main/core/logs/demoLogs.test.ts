@@ -47,7 +47,8 @@ it.each([
   const expectedByTask = new Map<string, string[]>()
   for (const id of services) {
     for await (const item of read({ kind: 'service', id }, false, new AbortController().signal))
-      for (const line of linesOf(item)) expectedByTask.set(line.taskId, [...(expectedByTask.get(line.taskId) ?? []), line.at])
+      for (const line of linesOf(item))
+        expectedByTask.set(line.taskId, [...(expectedByTask.get(line.taskId) ?? []), line.at])
   }
   let compared = 0
   for (const [task, all] of expectedByTask) {

@@ -65,7 +65,11 @@ export async function findTarget(
 }
 
 /** @throws AppError `engine.notFound` if the whole target has been removed */
-export async function readLogContext(engine: Engine, target: LogTarget, signal: AbortSignal): Promise<LogContext> {
+export async function readLogContext(
+  engine: Engine,
+  target: LogTarget,
+  signal: AbortSignal,
+): Promise<LogContext> {
   const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
   if (target.kind === 'task') {
     const task = normalizeTask(await inspectTask(engine, target.id, signal), {
@@ -79,7 +83,9 @@ export async function readLogContext(engine: Engine, target: LogTarget, signal: 
   if (target.kind === 'node' && nodes.has(target.id)) {
     const tasks =
       services.length === 0 ? new Map<string, Task[]>() : await listTasksOf(engine, services, nodes, signal)
-    const nodeTasks = [...tasks.values()].flat().filter((task) => task.nodeId === target.id && hasOutput(task))
+    const nodeTasks = [...tasks.values()]
+      .flat()
+      .filter((task) => task.nodeId === target.id && hasOutput(task))
     return { services, tasks: nodeTasks, nodes }
   }
   if (services.length === 0) throw new AppError('engine.notFound', `${describeRemovedTarget(target)}.`)
@@ -135,4 +141,5 @@ export const nodeName = (context: LogContext, id: string | null): string =>
 
 /** Whether the task's logs can be read right now. */
 export const isReachable = (context: LogContext, task: Task): boolean =>
-  findNodeEngine(context, task) !== null || (task.nodeId !== null && context.nodes.get(task.nodeId)?.state === 'ready')
+  findNodeEngine(context, task) !== null ||
+  (task.nodeId !== null && context.nodes.get(task.nodeId)?.state === 'ready')

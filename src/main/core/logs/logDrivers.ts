@@ -52,7 +52,8 @@ export async function getDefaultDriver(
   const info = infoRecord.safeParse(
     await requestJson(engine, { path: '/info', about: 'system information' }, signal),
   ).data
-  const runsOnConnectedNode = context.tasks.length > 0 && context.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
+  const runsOnConnectedNode =
+    context.tasks.length > 0 && context.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
   return info !== undefined && runsOnConnectedNode ? { name: info.LoggingDriver, options: {} } : null
 }
 

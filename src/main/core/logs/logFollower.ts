@@ -10,7 +10,15 @@ import { ReorderBuffer } from './reorderBuffer.ts'
 import { toSortKey, type Line } from './lines.ts'
 import { getLogSource, openLog, toUnixSeconds, type LogRequest } from './openLog.ts'
 import { describeReadFailure, type LogEvent } from './readHistory.ts'
-import { describeRemovedTarget, isReachable, nodeName, findNodeEngine, readLogContext, type LogTarget, type LogContext } from './logContext.ts'
+import {
+  describeRemovedTarget,
+  isReachable,
+  nodeName,
+  findNodeEngine,
+  readLogContext,
+  type LogTarget,
+  type LogContext,
+} from './logContext.ts'
 import type { SeenLines } from './seenLines.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -88,7 +96,8 @@ export class LogFollower {
     this.#finished = new Set(context.tasks.filter((task) => hasEnded(task.phase)).map((task) => task.id))
     for (const task of context.tasks) {
       this.#reportedTasks.set(task.id, hasEnded(task.phase))
-      if (task.nodeId !== null && !isReachable(context, task)) this.#unreachableSince.set(task.nodeId, from - NODE_DOWN_DELAY_MS)
+      if (task.nodeId !== null && !isReachable(context, task))
+        this.#unreachableSince.set(task.nodeId, from - NODE_DOWN_DELAY_MS)
     }
     for (const { id, name } of context.services) this.#names.set(id, name)
   }
@@ -103,7 +112,12 @@ export class LogFollower {
     this.#track(this.#pollTasks(inner))
     try {
       while (!signal.aborted) {
-        for (let event = this.#pendingEvents.shift(); event !== undefined; event = this.#pendingEvents.shift()) yield event
+        for (
+          let event = this.#pendingEvents.shift();
+          event !== undefined;
+          event = this.#pendingEvents.shift()
+        )
+          yield event
         const lines = await this.#buffer.take(inner)
         if (lines === null) break
         if (lines.length > 0) yield lines
@@ -191,9 +205,11 @@ export class LogFollower {
       silence: follow ? null : SILENCE_THRESHOLD_MS,
       ...(writer && { writer }),
     }
-    const shortTail = isRecent && !follow ? await readShortTail(engine, { ...request, tail: POLL_TAIL_LINES }, signal) : null
+    const shortTail =
+      isRecent && !follow ? await readShortTail(engine, { ...request, tail: POLL_TAIL_LINES }, signal) : null
     const tail = isRecent ? RECENT_TAIL_LINES : 'all'
-    const batches = shortTail === null ? (await openLog(engine, { ...request, tail }, signal)).batches : [shortTail]
+    const batches =
+      shortTail === null ? (await openLog(engine, { ...request, tail }, signal)).batches : [shortTail]
     this.#lastError = ''
     await this.#put(batches, stream, signal)
   }
@@ -224,7 +240,8 @@ export class LogFollower {
       try {
         const engine = await this.#getEngine(signal)
         const nodeEngine = (await this.#getNodeEngine?.(signal).catch(() => null)) ?? null
-        const engines = nodeEngine !== null && this.#target.kind === 'node' ? [[this.#target.id, nodeEngine] as const] : []
+        const engines =
+          nodeEngine !== null && this.#target.kind === 'node' ? [[this.#target.id, nodeEngine] as const] : []
         const context = { ...(await readLogContext(engine, this.#target, signal)), own: new Map(engines) }
         this.#syncServices(context, maxStreams(nodeEngine ?? engine), signal)
         if (this.#getNodeEngine !== null) this.#syncContainers(context.tasks, signal)
@@ -309,7 +326,12 @@ export class LogFollower {
   }
 
   /** Reads the lines after the task's last delivered line. @returns a note if lines are missing */
-  async #readRest(engine: Engine, task: Task, context: LogContext, signal: AbortSignal): Promise<string | null> {
+  async #readRest(
+    engine: Engine,
+    task: Task,
+    context: LogContext,
+    signal: AbortSignal,
+  ): Promise<string | null> {
     const newest = this.#seen.newestOf(task.id)
     const since = toUnixSeconds(Date.parse(newest ?? task.createdAt) - CLOCK_SKEW_MS)
     const isLong = newest === null || Date.parse(task.since) - Date.parse(newest) > RECENT_GAP_MS

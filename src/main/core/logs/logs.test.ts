@@ -168,7 +168,9 @@ describe('SeenLines', () => {
 
   it('sorts timestamps of any precision', () => {
     const times = ['2026-01-31T10:00:00.5Z', '2026-01-31T10:00:00Z', '2026-01-31T10:00:00.45Z']
-    expect(times.map(toSortKey).sort()).toEqual([times[1], times[2], times[0]].map((each) => toSortKey(each ?? '')))
+    expect(times.map(toSortKey).sort()).toEqual(
+      [times[1], times[2], times[0]].map((each) => toSortKey(each ?? '')),
+    )
   })
 })
 

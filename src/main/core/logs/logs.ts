@@ -60,7 +60,8 @@ export async function* readLogs(
       query.follow ? readManagerTime(engine, signal) : 0,
       getTargetEngine?.(limit).catch(() => null) ?? null,
     ])
-    const readsFromNodes = target.kind !== 'node' && (query.tail === 'all' || query.tail > DIRECT_READ_THRESHOLD_LINES)
+    const readsFromNodes =
+      target.kind !== 'node' && (query.tail === 'all' || query.tail > DIRECT_READ_THRESHOLD_LINES)
     const context: LogContext = {
       ...found,
       nodeEngines:
@@ -76,10 +77,19 @@ export async function* readLogs(
     for (const each of await findUnreadable(engine, context, seq === 0, signal))
       yield { kind: 'unreadable', ...each }
     const done =
-      target.kind === 'task' && context.tasks.every((task) => hasEnded(task.phase)) && context.tasks.length > 0
+      target.kind === 'task' &&
+      context.tasks.every((task) => hasEnded(task.phase)) &&
+      context.tasks.length > 0
     if (!query.follow || done) return
     yield { kind: 'live' }
-    const follower = new LogFollower(getEngine, target, seen, context, now, targetEngine === null ? null : getTargetEngine)
+    const follower = new LogFollower(
+      getEngine,
+      target,
+      seen,
+      context,
+      now,
+      targetEngine === null ? null : getTargetEngine,
+    )
     for await (const event of follower.events(signal)) yield* toItems(event)
   } catch (error) {
     if (!signal.aborted) throw error

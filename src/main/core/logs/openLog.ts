@@ -61,7 +61,8 @@ async function* readBatches(
     for (;;) {
       const { done, value } = await withIdleTimeout(chunks.next(), request)
       const complete = done === true ? frames.end() : value instanceof Uint8Array ? frames.push(value) : []
-      for (const frame of complete) if (frame.source === 'system') systemError = frame.payload.toString().trim()
+      for (const frame of complete)
+        if (frame.source === 'system') systemError = frame.payload.toString().trim()
       const batch = complete.flatMap((frame) => lines.push(frame))
       if (done === true) batch.push(...lines.end())
       if (batch.length > 0) yield batch

@@ -49,7 +49,10 @@ export async function* readHistory(
   const byEngine = Map.groupBy(tasks, (task) => findNodeEngine(context, task) ?? engine)
   if (tail !== 'all' && tasks.length * tail <= MAX_SORTED_LINES) {
     yield* readAndSort(engine, tasks, context, { ...request, tail }, seen, signal)
-  } else if (isSingleService && [...byEngine.values()].every((each) => maxConcurrentTasks(each) <= MAX_CONCURRENT_READS)) {
+  } else if (
+    isSingleService &&
+    [...byEngine.values()].every((each) => maxConcurrentTasks(each) <= MAX_CONCURRENT_READS)
+  ) {
     const notes: string[] = []
     const sources = tasks.map((task) => toTimedSource(engine, task, context, request, seen, notes, signal))
     for await (const lines of mergeByTime(sources)) yield lines

@@ -57,7 +57,10 @@ export class ReorderBuffer {
       await this.#filled.wait(60_000, signal)
       return []
     }
-    const wait = Math.max(oldest.at + REORDER_DELAY_MS - Date.now(), this.#takenAt + MIN_TAKE_INTERVAL_MS - performance.now())
+    const wait = Math.max(
+      oldest.at + REORDER_DELAY_MS - Date.now(),
+      this.#takenAt + MIN_TAKE_INTERVAL_MS - performance.now(),
+    )
     if (wait > 0 && !this.#closed && !this.#isFull) await this.#filled.wait(wait, signal)
     return this.#takeReady()
   }
@@ -87,7 +90,10 @@ export class ReorderBuffer {
 }
 
 /** A line is ready if it has waited long enough, or is older than a line that has. Ready lines are sorted. */
-export function splitReady(lines: readonly BufferedLine[], before: number): { ready: Line[]; pending: BufferedLine[] } {
+export function splitReady(
+  lines: readonly BufferedLine[],
+  before: number,
+): { ready: Line[]; pending: BufferedLine[] } {
   let edge = ''
   for (const each of lines) if (each.at <= before && each.stamp > edge) edge = each.stamp
   const ready = lines.filter((each) => each.at <= before || each.stamp <= edge)

@@ -76,7 +76,9 @@ export async function* searchHistory(
     yield { kind: 'lines', lines: part.map(({ line }, index) => ({ seq: from + index, ...line })) }
   }
   if (all.length >= MAX_MATCHES)
-    yield note(`Showing only the first ${MAX_MATCHES.toLocaleString('en')} lines. Choose a shorter time range`)
+    yield note(
+      `Showing only the first ${MAX_MATCHES.toLocaleString('en')} lines. Choose a shorter time range`,
+    )
   if (fallbackNodes.length > 0)
     yield note(
       `Could not run docker in a shell on ${fallbackNodes.join(', ')}, so the logs were downloaded and searched locally`,
@@ -116,7 +118,10 @@ async function searchNode(
  * `docker logs` writes a container's stderr to its own stderr. Each match starts with the container's index and the
  * stream: `0 o 2026-01-31T10:00:00.123456789Z text`.
  */
-export function searchScript(containers: readonly string[], { holds, matchCase, since }: SearchCriteria): string {
+export function searchScript(
+  containers: readonly string[],
+  { holds, matchCase, since }: SearchCriteria,
+): string {
   const terms = holds.map((each) => `-e ${shellQuote(each)}`).join(' ')
   // Color codes are stripped because they can appear in the middle of a search term.
   const grep =
@@ -175,7 +180,14 @@ async function searchTask(
   const normalize = (text: string): string => (matchCase ? text : text.toLowerCase())
   const terms = holds.map(normalize)
   try {
-    const request = { kind: 'task', id: task.id, follow: false, tail: 'all', since, silence: IDLE_TIMEOUT_MS } as const
+    const request = {
+      kind: 'task',
+      id: task.id,
+      follow: false,
+      tail: 'all',
+      since,
+      silence: IDLE_TIMEOUT_MS,
+    } as const
     for await (const batch of (await openLog(engine, request, signal)).batches) {
       for (const line of batch) {
         if (found.length >= MAX_MATCHES) return null

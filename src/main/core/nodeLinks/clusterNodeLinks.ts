@@ -15,7 +15,12 @@ import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
 import { KnownNodes } from './knownNodes.ts'
-import { NoFallbackManagerError, type KnownNode, type NodesSnapshot, type FallbackManager } from './nodeLinks.ts'
+import {
+  NoFallbackManagerError,
+  type KnownNode,
+  type NodesSnapshot,
+  type FallbackManager,
+} from './nodeLinks.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 import { NodeRoutes, type CurrentRoute } from './nodeRoutes.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
@@ -161,7 +166,8 @@ export class ClusterNodeLinks {
     const attempts = others.map(async (row) => {
       const { nodeId, hostname: name } = row
       try {
-        const { endpoint, secrets } = (await this.#tryKnownRoute(row, limit)) ?? (await this.#findNewRoute(row, limit))
+        const { endpoint, secrets } =
+          (await this.#tryKnownRoute(row, limit)) ?? (await this.#findNewRoute(row, limit))
         return { nodeId, name, endpoint, secrets }
       } catch (thrown) {
         const error = limit.aborted
@@ -202,10 +208,12 @@ export class ClusterNodeLinks {
     try {
       const engine = await host.engine(signal)
       const checkTimeout = AbortSignal.timeout(MEMBERSHIP_CHECK_TIMEOUT_MS)
-      const membership = await readMembership(engine, AbortSignal.any([signal, checkTimeout])).catch((error: unknown) => {
-        if (checkTimeout.aborted) return null
-        throw error
-      })
+      const membership = await readMembership(engine, AbortSignal.any([signal, checkTimeout])).catch(
+        (error: unknown) => {
+          if (checkTimeout.aborted) return null
+          throw error
+        },
+      )
       if (membership !== null) assertActiveManager(row.hostname, membership)
       return way
     } finally {

@@ -16,6 +16,7 @@ export async function resolveConnectionRoute(
   if (endpoint.kind !== 'ssh') return { endpoint, secrets, jumps: [], keyFiles: [], user }
   const hops = await resolveSshRoute(endpoint, deps)
   const { settings } = hops.at(-1) ?? {}
-  const keyFiles = endpoint.auth.kind === 'auto' && settings ? getCustomIdentityFiles(settings, deps.homeDir) : []
+  const keyFiles =
+    endpoint.auth.kind === 'auto' && settings ? getCustomIdentityFiles(settings, deps.homeDir) : []
   return { endpoint, secrets, jumps: hops.slice(0, -1).map(({ hop }) => hop), keyFiles, user }
 }

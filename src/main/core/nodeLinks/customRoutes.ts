@@ -23,7 +23,9 @@ export class CustomRoutes {
   }
 
   get({ nodeId, own }: LinkRow): EndpointWithSecrets | null {
-    return own === null ? null : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
+    return own === null
+      ? null
+      : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
   }
 
   /** @param endpoint without secrets */
@@ -57,7 +59,9 @@ export function fillMissingSecrets(
   const known = savedRoutes.flatMap((route) =>
     hopsOf(route.endpoint).map((hop, at) => ({ hop, secret: route.secrets.hops[at] ?? null })),
   )
-  const sameLogin = savedRoutes.filter((route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP))
+  const sameLogin = savedRoutes.filter(
+    (route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP),
+  )
   return {
     hops: hopsOf(endpoint).map(
       (wanted, at) =>

@@ -45,7 +45,10 @@ describe('known nodes', () => {
   })
   it('are kept if the snapshot is stale or reports an error', async () => {
     await fixture.links.test(id, undefined, never)
-    fixture.snapshot = { ...createClusterState('n1'), problem: new AppError('swarm.noQuorum', 'No leader.').toData() }
+    fixture.snapshot = {
+      ...createClusterState('n1'),
+      problem: new AppError('swarm.noQuorum', 'No leader.').toData(),
+    }
     await fixture.notifyChange()
     fixture.snapshot = { ...createClusterState('n1'), link: { state: 'idle' } }
     await fixture.notifyChange()

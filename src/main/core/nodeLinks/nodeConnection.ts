@@ -65,7 +65,8 @@ export class NodeConnection {
   }
 
   /** Returns the prompt handler while a user is waiting for this node, and null otherwise. */
-  readonly getPrompter = (): PromptUser | null => (this.#interactiveOperations > 0 ? (question) => this.#ask(question) : null)
+  readonly getPrompter = (): PromptUser | null =>
+    this.#interactiveOperations > 0 ? (question) => this.#ask(question) : null
 
   readonly hasPrompted = (): boolean => this.#interactiveOperations > 0 && this.#hasPrompted
 
@@ -158,7 +159,8 @@ export class NodeConnection {
   }
 
   async #isStillValid(current: ReachedNode, signal: AbortSignal): Promise<boolean> {
-    if (this.#state.state === 'ready' && performance.now() - this.#confirmedAt < IDENTITY_CACHE_MS) return true
+    if (this.#state.state === 'ready' && performance.now() - this.#confirmedAt < IDENTITY_CACHE_MS)
+      return true
     try {
       await confirmNode(current.host, this.#nodeId, true, signal)
       this.#confirmedAt = performance.now()

@@ -10,7 +10,12 @@ import type { FallbackManager } from './nodeLinks.ts'
 import type { LinkRow } from './nodeLinkTable.ts'
 import type { NodeConnection } from './nodeConnection.ts'
 import type { CustomRoutes } from './customRoutes.ts'
-import { getRouteCandidates, getRoutesForLogin, type RouteCandidate, type ConnectionRoute } from './routeCandidates.ts'
+import {
+  getRouteCandidates,
+  getRoutesForLogin,
+  type RouteCandidate,
+  type ConnectionRoute,
+} from './routeCandidates.ts'
 
 /** The current route of a cluster connection. `parked` means that the user disconnected it. */
 export interface CurrentRoute {
@@ -57,7 +62,10 @@ export class NodeRoutes {
 
   /** Returns the routes for a node's custom SSH login. */
   async withLogin(login: SshHop, secret: string | null): Promise<readonly RouteCandidate[]> {
-    return getRoutesForLogin(login, secret, { ...(await this.#connection()), fallbackManager: this.#deps.route().other })
+    return getRoutesForLogin(login, secret, {
+      ...(await this.#connection()),
+      fallbackManager: this.#deps.route().other,
+    })
   }
 
   /** @param nodeOf returns the node's live connection, if any */
@@ -95,7 +103,10 @@ export class NodeRoutes {
     const current = this.#deps.route()
     const key = keyOf(current)
     if (this.#cached?.key !== key)
-      this.#cached = { key, route: resolveConnectionRoute(current.endpoint, current.secrets, this.#deps.linkDeps) }
+      this.#cached = {
+        key,
+        route: resolveConnectionRoute(current.endpoint, current.secrets, this.#deps.linkDeps),
+      }
     return this.#cached.route
   }
 }

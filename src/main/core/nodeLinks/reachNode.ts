@@ -98,7 +98,9 @@ export async function reachNode(
     return null
   }
   const next = (): RouteCandidate | undefined => {
-    const open = queue.filter((each) => !deadRoutes.has(getRouteKey(each)) && !refusedLogins.has(getLoginKey(each)))
+    const open = queue.filter(
+      (each) => !deadRoutes.has(getRouteKey(each)) && !refusedLogins.has(getLoginKey(each)),
+    )
     const routes = new Set(pending.values())
     const found = open.find((each) => !routes.has(getRouteKey(each)))
     queue.splice(0, queue.length, ...open.filter((each) => each !== found))

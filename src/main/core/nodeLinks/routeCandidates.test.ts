@@ -31,7 +31,11 @@ test('a node is reached with the connection’s login, then through its manager'
 })
 test('the connection’s jump hosts come first, each with its secret', () => {
   const jump = { host: 'bastion', port: 22, user: 'me', auth: { kind: 'password' as const } }
-  const connection = connectionRoute({ endpoint: ssh({ jump: [jump] }), secrets: { hops: ['a', 'b'] }, jumps: [jump] })
+  const connection = connectionRoute({
+    endpoint: ssh({ jump: [jump] }),
+    secrets: { hops: ['a', 'b'] },
+    jumps: [jump],
+  })
   expect(format(getRouteCandidates(node(), connection))).toEqual([
     'direct ops@10.0.0.12 through me@bastion [a,b]',
     'throughManager ops@10.0.0.12 through me@bastion, ops@10.0.0.11 [a,b,a]',
@@ -39,26 +43,31 @@ test('the connection’s jump hosts come first, each with its secret', () => {
 })
 test('the custom route is tried first, then the last working route', () => {
   const own = { endpoint: ssh({ host: 'nat', user: 'root' }), secrets: { hops: [null] } }
-  expect(getRouteCandidates(node({ custom: own, remembered: 'throughManager' }), connectionRoute()).map(({ way }) => way)).toEqual([
-    'own',
-    'throughManager',
+  expect(
+    getRouteCandidates(node({ custom: own, remembered: 'throughManager' }), connectionRoute()).map(
+      ({ way }) => way,
+    ),
+  ).toEqual(['own', 'throughManager', 'direct'])
+})
+test('the connected node uses the cluster connection, then its own address if that differs', () => {
+  expect(
+    format(getRouteCandidates(node({ connected: true, address: '10.0.0.11' }), connectionRoute())),
+  ).toEqual(['connection ops@10.0.0.11 [secret]'])
+  expect(getRouteCandidates(node({ connected: true }), connectionRoute()).map(({ way }) => way)).toEqual([
+    'connection',
     'direct',
   ])
 })
-test('the connected node uses the cluster connection, then its own address if that differs', () => {
-  expect(format(getRouteCandidates(node({ connected: true, address: '10.0.0.11' }), connectionRoute()))).toEqual([
-    'connection ops@10.0.0.11 [secret]',
-  ])
-  expect(getRouteCandidates(node({ connected: true }), connectionRoute()).map(({ way }) => way)).toEqual(['connection', 'direct'])
-})
 test('a custom SSH port is tried before port 22', () => {
-  expect(format(getRouteCandidates(node(), connectionRoute({ endpoint: ssh({ port: 2201 }) }))).slice(0, 2)).toEqual([
-    'direct ops@10.0.0.12:2201 [secret]',
-    'direct ops@10.0.0.12 [secret]',
-  ])
+  expect(
+    format(getRouteCandidates(node(), connectionRoute({ endpoint: ssh({ port: 2201 }) }))).slice(0, 2),
+  ).toEqual(['direct ops@10.0.0.12:2201 [secret]', 'direct ops@10.0.0.12 [secret]'])
 })
 test('the keys of an alias are also offered to the other nodes', () => {
-  const connection = connectionRoute({ endpoint: ssh({ host: 'lab', auth: { kind: 'auto' } }), keyFiles: ['/k/lab'] })
+  const connection = connectionRoute({
+    endpoint: ssh({ host: 'lab', auth: { kind: 'auto' } }),
+    keyFiles: ['/k/lab'],
+  })
   expect(getRouteCandidates(node(), connection).map(({ endpoint }) => endpoint)).toMatchObject([
     { auth: { kind: 'auto' } },
     { auth: { kind: 'key', path: '/k/lab' } },
@@ -73,12 +82,19 @@ test('the manager’s pinned host key is not applied to other nodes', () => {
   expect(through?.endpoint).toMatchObject({ hostKey: null, jump: [{ hostKey }] })
 })
 test('a local connection logs in to other nodes as the OS user', () => {
-  const local = connectionRoute({ endpoint: { kind: 'local', socket: '/run/docker.sock' }, secrets: { hops: [] } })
+  const local = connectionRoute({
+    endpoint: { kind: 'local', socket: '/run/docker.sock' },
+    secrets: { hops: [] },
+  })
   expect(format(getRouteCandidates(node(), local))).toEqual(['direct ana@10.0.0.12 []'])
-  expect(format(getRouteCandidates(node({ connected: true }), local))).toEqual(['connection local /run/docker.sock []'])
+  expect(format(getRouteCandidates(node({ connected: true }), local))).toEqual([
+    'connection local /run/docker.sock []',
+  ])
 })
 test('TLS reaches only one node', () => {
-  const tls = connectionRoute({ endpoint: endpoint.parse({ kind: 'tls', host: 'h', ca: 'a', cert: 'b', key: 'c' }) })
+  const tls = connectionRoute({
+    endpoint: endpoint.parse({ kind: 'tls', host: 'h', ca: 'a', cert: 'b', key: 'c' }),
+  })
   expect(getRouteCandidates(node(), tls)).toEqual([])
   expect(getRouteCandidates(node({ connected: true }), tls).map(({ way }) => way)).toEqual(['connection'])
 })

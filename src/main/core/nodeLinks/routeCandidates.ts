@@ -37,7 +37,10 @@ export interface NodeToReach {
 const DEFAULT_SSH_PORT = 22
 
 /** Returns an empty list if no route can be derived. */
-export function getRouteCandidates(node: NodeToReach, connection: ConnectionRoute): readonly RouteCandidate[] {
+export function getRouteCandidates(
+  node: NodeToReach,
+  connection: ConnectionRoute,
+): readonly RouteCandidate[] {
   const derived = [
     ...(node.connected
       ? [{ way: 'connection' as const, endpoint: connection.endpoint, secrets: connection.secrets }]
@@ -56,7 +59,9 @@ function getRoutesByAddress(node: NodeToReach, connection: ConnectionRoute): rea
   if (endpoint.kind === 'demo') return node.connected ? [] : [{ way: 'direct', endpoint, secrets }]
   if (!isUsable(node.address)) return []
   if (endpoint.kind === 'local')
-    return node.connected ? [] : [createDirectRoute(plainLogin(connection.user), node.address, connection, null)]
+    return node.connected
+      ? []
+      : [createDirectRoute(plainLogin(connection.user), node.address, connection, null)]
   if (endpoint.kind !== 'ssh') return []
   const logins = getLoginVariants(endpoint, connection.keyFiles)
   const secret = secrets.hops[0] ?? null
@@ -73,12 +78,17 @@ export function getRoutesForLogin(
 ): readonly RouteCandidate[] {
   const withoutManager = createDirectRoute(login, login.host, connection, secret)
   const routes =
-    connection.endpoint.kind === 'ssh' ? [withoutManager, throughManager(withoutManager, connection)] : [withoutManager]
+    connection.endpoint.kind === 'ssh'
+      ? [withoutManager, throughManager(withoutManager, connection)]
+      : [withoutManager]
   // Omit the sudo password, which belongs to the cluster connection's user.
   return routes.map(({ endpoint, secrets }) => ({ way: 'own', endpoint, secrets: { hops: secrets.hops } }))
 }
 
-function throughManager({ endpoint, secrets }: ReturnType<typeof createDirectRoute>, connection: ConnectionRoute) {
+function throughManager(
+  { endpoint, secrets }: ReturnType<typeof createDirectRoute>,
+  connection: ConnectionRoute,
+) {
   const managerJumps = getManagerJumps(connection)
   return {
     way: 'throughManager' as const,

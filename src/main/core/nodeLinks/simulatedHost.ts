@@ -33,7 +33,11 @@ export const simulatedHost = (
     },
     engine: getNodeEngine,
     simulated: async (what, signal) =>
-      requestJson(await getNodeEngine(signal), { path: `/demo/${what}`, about: 'the simulated node' }, signal),
+      requestJson(
+        await getNodeEngine(signal),
+        { path: `/demo/${what}`, about: 'the simulated node' },
+        signal,
+      ),
     close: async () => {},
   }
 }

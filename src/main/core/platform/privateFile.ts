@@ -25,7 +25,9 @@ export function readPrivateFile(
     // The mode is not checked: systemd protects the folder, and its ACLs look like group permissions.
     const credentialPath = credentials === undefined ? null : join(credentials, credential)
     const text = credentialPath === null ? null : readIfExists(credentialPath)
-    return credentialPath === null || text === null ? null : { path: credentialPath, text: text.trim(), isNew: false }
+    return credentialPath === null || text === null
+      ? null
+      : { path: credentialPath, text: text.trim(), isNew: false }
   }
   try {
     const existing = readIfExists(path, (mode, owner) => {

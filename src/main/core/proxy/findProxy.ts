@@ -62,7 +62,9 @@ export async function findProxy(
     const found = parseProxyConfig(options, service.image)
     if (found === null) continue
     // If no network is configured, use one that the Traefik service is attached to.
-    const attached = service.networks.map((id) => state.networks.get(id)).find((each) => each?.ingress === false)
+    const attached = service.networks
+      .map((id) => state.networks.get(id))
+      .find((each) => each?.ingress === false)
     return {
       ...found,
       network: found.network || (attached?.name ?? ''),
@@ -113,7 +115,9 @@ async function readConfigFile(
     if (!task?.nodeId || !task.containerId) throw new Error('the service is not running')
     const engine = await (await nodeHost(task.nodeId, signal)).engine(signal)
     const command = ['/bin/sh', '-c', script, 'sh', ...paths]
-    const output = (await execInContainer(engine, task.containerId, command, { signal })).stdout.toString('utf8')
+    const output = (await execInContainer(engine, task.containerId, command, { signal })).stdout.toString(
+      'utf8',
+    )
     const end = output.indexOf('\n')
     return end === -1 ? null : parseTraefikFile(output.slice(0, end), output.slice(end + 1))
   } catch (error) {

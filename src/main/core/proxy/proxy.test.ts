@@ -26,7 +26,9 @@ test('an address round-trips through its labels, which include the password hash
     'traefik.http.middlewares.shop-headers.headers.customresponseheaders.X-Frame-Options': 'DENY',
   })
   expect(readAppAddress('shop', labels)).toEqual(address)
-  expect(readAppAddress('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' })).toBeNull()
+  expect(
+    readAppAddress('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' }),
+  ).toBeNull()
 })
 
 test('an app gets the labels that were verified against a real Traefik', () => {
@@ -69,7 +71,9 @@ test('reads a Traefik 2 configuration without HTTPS and uses the version 2 netwo
 
 test('ignores a Traefik without a Swarm or Docker provider', () => {
   expect(
-    parseProxyConfig(parseTraefikArgs(['--providers.file.filename=/routes.yml', '--entrypoints.web.address=:80'])),
+    parseProxyConfig(
+      parseTraefikArgs(['--providers.file.filename=/routes.yml', '--entrypoints.web.address=:80']),
+    ),
   ).toBeNull()
 })
 
@@ -104,7 +108,9 @@ address = ":443"
 [certificatesResolvers.le.acme]
 email = "ops@example.com"`
   expect(parseProxyConfig(parseTraefikFile('/traefik.toml', toml))).toMatchObject(expected)
-  expect(parseProxyConfig(parseTraefikFile('/traefik.yml', 'providers: { swarm: {} }'))?.provider).toBe('swarm')
+  expect(parseProxyConfig(parseTraefikFile('/traefik.yml', 'providers: { swarm: {} }'))?.provider).toBe(
+    'swarm',
+  )
 })
 
 test('enables only the retries that the Traefik version supports', () => {

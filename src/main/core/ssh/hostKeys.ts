@@ -85,7 +85,9 @@ export function buildHostKeyRecord(
 ): HostKeyRecord {
   const name = toKnownHostsName(host, port)
   const routed = gate === null ? null : toJumpScopedName(name, gate)
-  const matching = entries.filter((entry) => entry.matches(name) || (routed !== null && entry.matches(routed)))
+  const matching = entries.filter(
+    (entry) => entry.matches(name) || (routed !== null && entry.matches(routed)),
+  )
   // Like ssh, let an entry without a port confirm a key on other ports, but never reject one.
   const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
@@ -99,8 +101,11 @@ export function buildHostKeyRecord(
       const onRecord = matching.filter((entry) => !entry.revoked)
       if (onRecord.some(same)) return { kind: 'known' }
       // Private addresses are reused across networks, so ignore keys recorded behind a different jump host.
-      const conflicting = onRecord.filter((entry) => routed === null || !entry.isJumpScoped || entry.matches(routed))
-      if (conflicting.length > 0) return { kind: 'changed', places: conflicting.map((entry) => entry.location) }
+      const conflicting = onRecord.filter(
+        (entry) => routed === null || !entry.isJumpScoped || entry.matches(routed),
+      )
+      if (conflicting.length > 0)
+        return { kind: 'changed', places: conflicting.map((entry) => entry.location) }
       const isConfirmed =
         bare.some((entry) => !entry.revoked && same(entry)) ||
         fallbackEntries.some((entry) => !entry.revoked && same(entry) && entry.matches(name)) ||
@@ -136,9 +141,13 @@ export function getHostKeyError(
   }
   const locations = places.length > 0 ? ` (${places.join(', ')})` : ''
   if (verdict.kind === 'revoked')
-    return new AppError('ssh.hostKeyRevoked', `The host key of ${address} is marked as revoked${locations}.`, {
-      details,
-    })
+    return new AppError(
+      'ssh.hostKeyRevoked',
+      `The host key of ${address} is marked as revoked${locations}.`,
+      {
+        details,
+      },
+    )
   if (verdict.kind === 'changed')
     return new AppError(
       'ssh.hostKeyChanged',

@@ -47,7 +47,8 @@ const jumpSeparator = '/behind/'
  * a valid hostname, so ssh ignores it.
  * @param jumpHost the known_hosts name of the first jump host
  */
-export const toJumpScopedName = (name: string, jumpHost: string): string => `${name}${jumpSeparator}${jumpHost}`
+export const toJumpScopedName = (name: string, jumpHost: string): string =>
+  `${name}${jumpSeparator}${jumpHost}`
 
 /** `|1|base64 salt|base64 HMAC-SHA1(salt, name)`. */
 function hashedName(field: string): (name: string) => boolean {

@@ -50,7 +50,10 @@ async function startAgent(pairs: ReadonlyArray<{ readonly private: string }>): P
 }
 
 /** Logs in to a server that accepts only `accepted`, and returns the offered keys in order. */
-async function getOfferedKeys(accepted: { readonly public: string }, agent: string): Promise<readonly string[]> {
+async function getOfferedKeys(
+  accepted: { readonly public: string },
+  agent: string,
+): Promise<readonly string[]> {
   const seen: string[] = []
   const server = await startSshServer({
     engine: new FakeEngine(handshake),

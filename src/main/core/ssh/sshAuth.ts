@@ -80,7 +80,10 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
     }
     case 'key': {
       const path = expandPath(auth.path, context.deps.homeDir)
-      const singleKeyContext = { ...context, settings: { ...context.settings, identityFiles: [path], identitiesOnly: true } }
+      const singleKeyContext = {
+        ...context,
+        settings: { ...context.settings, identityFiles: [path], identitiesOnly: true },
+      }
       try {
         const key = await openPrivateKey(path, context.secret ?? auth.passphrase ?? null, context.index)
         return createLogin(hop, singleKeyContext, [toKeyCredential(username, path, key)])
@@ -89,7 +92,8 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
         // Like ssh, accept a public key file if the agent holds the private key.
         const found = await findAgent(context.settings.identityAgent, context.deps)
         const { held } = await matchAgentKeys([path], found)
-        if (held.length > 0) return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, held))
+        if (held.length > 0)
+          return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, held))
         if (error.code !== 'ssh.keyUnsupported') throw error
         return createLogin(hop, singleKeyContext, [], null, [{ path, error }])
       }
@@ -203,16 +207,21 @@ function createLogin(
   let passwordUsed = false
   const canceled = new AbortController()
   let fallback: SystemSshFallback | null = null
-  const systemSshMessage = context.systemSshError && `${context.systemSshError.message} ${context.systemSshError.hint}`
+  const systemSshMessage =
+    context.systemSshError && `${context.systemSshError.message} ${context.systemSshError.hint}`
   let canFallBack = systemSshMessage === null && ['auto', 'agent', 'key'].includes(hop.auth.kind)
 
   const promptUser = async (question: Omit<AuthPrompt, 'host'>): Promise<readonly string[] | null> => {
     if (context.ask === null) {
       canceled.abort(
-        new AppError('ssh.secretNeeded', `${hopName(hop)} requires additional input: ${formatPrompts(question)}`, {
-          hint: 'You will be prompted when you connect.',
-          details: { hop: context.index, isQuestion: true },
-        }),
+        new AppError(
+          'ssh.secretNeeded',
+          `${hopName(hop)} requires additional input: ${formatPrompts(question)}`,
+          {
+            hint: 'You will be prompted when you connect.',
+            details: { hop: context.index, isQuestion: true },
+          },
+        ),
       )
       return null
     }
@@ -256,7 +265,8 @@ function createLogin(
   }
 
   // A missing passphrase takes priority, because its error makes the UI ask for the passphrase.
-  const lastResort = hop.auth.kind === 'auto' && context.ask !== null && keyError?.code !== 'ssh.passphraseNeeded'
+  const lastResort =
+    hop.auth.kind === 'auto' && context.ask !== null && keyError?.code !== 'ssh.passphraseNeeded'
 
   const getSystemSshFallback = async (): Promise<SystemSshFallback | null> => {
     if (!canFallBack || !accepts.includes('publickey')) return fallback
@@ -282,7 +292,10 @@ function createLogin(
     accepted: readonly AuthenticationType[],
   ): AnyAuthMethod | false | Promise<AnyAuthMethod | false> => {
     const shouldPrompt =
-      hop.auth.kind === 'interactive' || needsSecondFactor || lastResort || (password !== null && !passwordUsed)
+      hop.auth.kind === 'interactive' ||
+      needsSecondFactor ||
+      lastResort ||
+      (password !== null && !passwordUsed)
     if (!shouldPrompt || isPrompted) return false
     if (accepted.includes('keyboard-interactive') && !promptedMethods.has('keyboard-interactive')) {
       promptedMethods.add('keyboard-interactive')
@@ -293,7 +306,11 @@ function createLogin(
           void prompt([name, instructions].filter(Boolean).join('\n'), prompts, finish),
       }
     }
-    if ((lastResort || needsSecondFactor) && accepted.includes('password') && !promptedMethods.has('password')) {
+    if (
+      (lastResort || needsSecondFactor) &&
+      accepted.includes('password') &&
+      !promptedMethods.has('password')
+    ) {
       promptedMethods.add('password')
       return promptForPassword()
     }
@@ -330,7 +347,9 @@ function createLogin(
         return credential.method
       }
       if (needsSecondFactor) return nextInteractiveMethod(accepted)
-      return getSystemSshFallback().then((found) => (found === null ? nextInteractiveMethod(accepted) : false))
+      return getSystemSshFallback().then((found) =>
+        found === null ? nextInteractiveMethod(accepted) : false,
+      )
     },
     getSystemSshFallback,
     countRejectedKeys,

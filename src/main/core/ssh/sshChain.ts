@@ -98,7 +98,14 @@ async function connectHop(
     return stream
   }
   try {
-    const client = await logInWithFallbacks(login, connect, prepareRetry, (key) => (hostKey = key), deps, attempt)
+    const client = await logInWithFallbacks(
+      login,
+      connect,
+      prepareRetry,
+      (key) => (hostKey = key),
+      deps,
+      attempt,
+    )
     if (!carrier) throw new AppError('internal', 'An SSH session needs a connection.')
     return new SshSession({ client, before: previous, carrier, hostKey })
   } catch (error) {

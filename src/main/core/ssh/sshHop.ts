@@ -4,7 +4,14 @@ import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } fr
 import { AppError } from '../../../shared/errors.ts'
 import type { KnownAs } from './sshRoute.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
-import { type HostKey, parseHostKey, keyTypeOf, getHostKeyError, matchesPin, type HostKeyRecord } from './hostKeys.ts'
+import {
+  type HostKey,
+  parseHostKey,
+  keyTypeOf,
+  getHostKeyError,
+  matchesPin,
+  type HostKeyRecord,
+} from './hostKeys.ts'
 import { cacheKeyObjects } from './packetKeys.ts'
 import type { Login } from './sshAuth.ts'
 
@@ -122,7 +129,8 @@ export function logIn(
           }
           const details = { ...refused.details, hop: hop.index }
           const hopError = new AppError(refused.code, refused.message, { hint: refused.hint, details })
-          const mayHaveOther = hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
+          const mayHaveOther =
+            hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
           const otherType = mayHaveOther && hop.record.verdict(key).kind === 'unknown'
           hostKeyError = otherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
           return false
@@ -150,7 +158,10 @@ export const withoutKeyTypes = (
 ): ServerHostKeyAlgorithm[] => algorithms.filter((algorithm) => !types.has(keyTypeOf(algorithm)))
 
 /** Captures the printable part of the first line that a server sends before or instead of its SSH banner. */
-function captureGreeting(sock: Duplex): { readonly firstLine: () => string; readonly hasGreeted: () => boolean } {
+function captureGreeting(sock: Duplex): {
+  readonly firstLine: () => string
+  readonly hasGreeted: () => boolean
+} {
   let text = ''
   const onData = (chunk: Buffer): void => {
     text += chunk.toString('latin1')

@@ -97,7 +97,9 @@ it('looks up a HostKeyAlias without a port, like ssh', async () => {
 })
 
 it('leaves an unconfigured host unchanged, even if it looks like an option', async () => {
-  expect(await route('', { host: '[fd00::1]', port: 2022 })).toEqual([['ops@fd00::1:2022', 0, 'fd00::1:2022']])
+  expect(await route('', { host: '[fd00::1]', port: 2022 })).toEqual([
+    ['ops@fd00::1:2022', 0, 'fd00::1:2022'],
+  ])
   expect(await route('', { host: '-oProxyCommand' })).toEqual([
     ['ops@-oProxyCommand:22', 0, '-oProxyCommand:22'],
   ])

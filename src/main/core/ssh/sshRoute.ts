@@ -69,7 +69,11 @@ function toRouteHop(hop: SshHop, index: number, settings: SshSettings): RouteHop
 }
 
 /** Skips hosts that are already on the route, because a ProxyJump under `Host *` also applies to the jump host. */
-async function jumpsBefore(hop: RouteHop, deps: RouteDeps, visited: readonly string[]): Promise<readonly RouteHop[]> {
+async function jumpsBefore(
+  hop: RouteHop,
+  deps: RouteDeps,
+  visited: readonly string[],
+): Promise<readonly RouteHop[]> {
   const seen = [...visited, `${hop.host} ${hop.port}`]
   const jumps = await Promise.all(hop.settings.proxyJump.map((each) => resolveJumpHost(each, deps)))
   const [first, ...others] = jumps

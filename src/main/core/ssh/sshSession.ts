@@ -79,7 +79,8 @@ export class SshSession {
     this.#refCount -= 1
     if (this.#refCount > 0) return
     if (this.#isClosed) this.before?.release(isSilent)
-    else if (isSilent && this.isShared) this.#graceTimer = setTimeout(() => this.#end(true), UNRESPONSIVE_GRACE_MS).unref()
+    else if (isSilent && this.isShared)
+      this.#graceTimer = setTimeout(() => this.#end(true), UNRESPONSIVE_GRACE_MS).unref()
     else this.#end(isSilent)
   }
 

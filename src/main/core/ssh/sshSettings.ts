@@ -50,7 +50,15 @@ export interface SshSettings {
 export const DEFAULT_AGENT = 'SSH_AUTH_SOCK'
 
 /** The key files that ssh tries by default. */
-const defaultKeyNames = ['id_rsa', 'id_ecdsa', 'id_ecdsa_sk', 'id_ed25519', 'id_ed25519_sk', 'id_xmss', 'id_dsa']
+const defaultKeyNames = [
+  'id_rsa',
+  'id_ecdsa',
+  'id_ecdsa_sk',
+  'id_ed25519',
+  'id_ed25519_sk',
+  'id_xmss',
+  'id_dsa',
+]
 
 /** Returns the configured key files, excluding the defaults. */
 export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: string): readonly string[] =>
@@ -171,7 +179,9 @@ export function settingsFrom(
     port,
     user,
     identityFiles:
-      identityFiles.length > 0 ? identityFiles : defaultKeyNames.map((name) => join(deps.homeDir, '.ssh', name)),
+      identityFiles.length > 0
+        ? identityFiles
+        : defaultKeyNames.map((name) => join(deps.homeDir, '.ssh', name)),
     certificateFiles: all('certificatefile').map(file),
     identitiesOnly: /^(?:yes|true)$/i.test(all('identitiesonly')[0] ?? ''),
     identityAgent: agentOf(options.get('identityagent')?.[0] ?? '', file, deps.env),

@@ -25,8 +25,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   let home = ''
   const ports = new Map<string, number>()
   const cleanUp: Array<() => unknown> = []
-  const keygen = (...args: string[]): void =>
-    void execFileSync('ssh-keygen', ['-q', ...args], { cwd: home })
+  const keygen = (...args: string[]): void => void execFileSync('ssh-keygen', ['-q', ...args], { cwd: home })
 
   /** Starts an sshd and adds a Host entry for it to the SSH config. */
   async function start(

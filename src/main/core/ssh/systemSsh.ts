@@ -149,7 +149,8 @@ export async function logInWithSystemSsh(
     clearTimeout(clock)
     signal.throwIfAborted()
     canceled.signal.throwIfAborted()
-    if (failure !== null) throw createError('ssh.authFailed', limited.aborted ? 'the login timed out' : failure)
+    if (failure !== null)
+      throw createError('ssh.authFailed', limited.aborted ? 'the login timed out' : failure)
     void ended.then(() => rm(folder, { recursive: true, force: true }))
     return clientOf({ folder, control, env, ended, stop, stream })
   } catch (error) {

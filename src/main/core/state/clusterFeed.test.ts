@@ -21,7 +21,13 @@ import { sleep, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-const healthyBodies = { '/info': info, '/swarm': swarm, '/nodes': nodes, '/services': services, '/networks': networks }
+const healthyBodies = {
+  '/info': info,
+  '/swarm': swarm,
+  '/nodes': nodes,
+  '/services': services,
+  '/networks': networks,
+}
 const web = services.filter((each) => each.Spec.Name === 'read_web')
 const [webId = ''] = web.map((each) => each.ID)
 const event = (action: string, id: string): object => ({
@@ -39,7 +45,11 @@ let controller: AbortController
 
 beforeEach(async () => {
   fake = await fakeEngine(
-    bodiesByPath({ ...healthyBodies, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) }),
+    bodiesByPath({
+      ...healthyBodies,
+      '/services': web,
+      '/tasks': tasks.filter((t) => t.ServiceID === webId),
+    }),
   )
   link = new FakeLink(fake.engine)
   feed = new ClusterFeed(link, () => {})

@@ -172,7 +172,8 @@ export class ClusterFeed {
         if (link.state === 'failed' || link.state === 'reconnecting') throw AppError.fromData(link.error)
         if (link.state === 'idle')
           throw new AppError('connection.notConnected', 'This connection is not open.')
-        if (link.state === 'connected' && problem !== null && this.#isProblemCurrent) throw AppError.fromData(problem)
+        if (link.state === 'connected' && problem !== null && this.#isProblemCurrent)
+          throw AppError.fromData(problem)
         const state = link.state === 'connected' ? getState() : null
         if (state !== null) return state
         await changed.wait(60_000, signal)

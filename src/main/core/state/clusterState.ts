@@ -74,7 +74,8 @@ export const clusterTime = (info: Pick<ClusterInfo, 'clockAhead'> | null, now: n
 export function selectRetainedTasks(tasks: readonly Task[]): Task[] {
   const active = tasks.filter((task) => !hasEnded(task.phase))
   const failed = new Map<string, Task>()
-  for (const task of findUnresolvedFailures(tasks)) if (!failed.has(getSlotKey(task))) failed.set(getSlotKey(task), task)
+  for (const task of findUnresolvedFailures(tasks))
+    if (!failed.has(getSlotKey(task))) failed.set(getSlotKey(task), task)
   return [...active, ...failed.values()]
 }
 

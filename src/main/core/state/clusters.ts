@@ -193,7 +193,10 @@ export class Clusters {
   }
 
   /** Other connections last seen in this swarm. `engine` is null if disconnected. Opens nothing. */
-  findOtherConnections(id: string, swarmId: string): Array<{ readonly name: string; readonly engine: Engine | null }> {
+  findOtherConnections(
+    id: string,
+    swarmId: string,
+  ): Array<{ readonly name: string; readonly engine: Engine | null }> {
     const others = this.#list.all().filter((each) => each.id !== id && this.#swarms.get(each.id) === swarmId)
     return others.map((other) => {
       const open = this.#open.get(other.id)

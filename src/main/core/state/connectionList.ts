@@ -67,7 +67,8 @@ export class ConnectionList {
     this.#store.connections.update(saved)
     this.#saved.set(id, saved)
     if (split === null) return { saved, moved: false }
-    for (const hop of findStaleSecretHops(split.endpoint, before.endpoint)) this.#store.secrets.forget(id, hop)
+    for (const hop of findStaleSecretHops(split.endpoint, before.endpoint))
+      this.#store.secrets.forget(id, hop)
     await this.#store.secrets.saveAll(id, split)
     const same = JSON.stringify(before.endpoint) === JSON.stringify(split.endpoint)
     return { saved, moved: !same || [...split.hops, split.sudo].some((secret) => secret !== null) }

@@ -8,7 +8,8 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 export const RESTART_GRACE_MS = 16_000
 
 const RESTART_ERROR_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['swarm.none', 'swarm.notManager'])
-export const mayIndicateRestart = ({ code }: { readonly code: ErrorCode }): boolean => RESTART_ERROR_CODES.has(code)
+export const mayIndicateRestart = ({ code }: { readonly code: ErrorCode }): boolean =>
+  RESTART_ERROR_CODES.has(code)
 
 export const restartingError = (name = 'the manager'): AppError =>
   new AppError('docker.notRunning', `Docker on ${name} is restarting.`, {

@@ -10,7 +10,9 @@ const deadlineExceeded = 'rpc error: code = DeadlineExceeded desc = context dead
 
 it('distinguishes a manager that is still starting from a host outside a swarm', () => {
   const start = 'This node is not a swarm manager.'
-  const preparing = dockerError(`${start} Manager is being prepared or has trouble connecting to the cluster.`)
+  const preparing = dockerError(
+    `${start} Manager is being prepared or has trouble connecting to the cluster.`,
+  )
   expect(isLeaderless(preparing)).toBe(true)
   expect(preparing.message).toBe('This manager is still starting, or does not reach the other managers.')
   const outside = dockerError(`${start} Use "docker swarm init" or "docker swarm join".`)

@@ -48,7 +48,8 @@ export class OpenCluster {
   ) {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       name: connection.name,
-      open: (endpoint, secrets) => new EngineConnection({ endpoint, secrets, deps, connectedBefore: wasInSwarm }),
+      open: (endpoint, secrets) =>
+        new EngineConnection({ endpoint, secrets, deps, connectedBefore: wasInSwarm }),
       others,
       check: async (engine, signal) => {
         const { swarmId } = await readClusterInfo(engine, signal)

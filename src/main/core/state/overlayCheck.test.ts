@@ -22,7 +22,10 @@ async function engine(responses: Readonly<Record<string, () => unknown>>) {
 }
 
 it('detects a node that never becomes a peer of the ingress network', async () => {
-  const docker = await engine({ '/networks': () => [mesh], '/networks/mesh': () => ({ ...mesh, Peers: null }) })
+  const docker = await engine({
+    '/networks': () => [mesh],
+    '/networks/mesh': () => ({ ...mesh, Peers: null }),
+  })
   expect(await lacksOverlays(docker, signal, 300)).toBe(true)
 })
 

@@ -62,7 +62,11 @@ export const overlaysHint =
  * Replaces the error from POST /networks/create if the node has this bug. Docker's own errors are misleading:
  * that it is not in a swarm (20.10), or `no VNI provided` (28.5).
  */
-export async function explainOverlayError(engine: Engine, error: unknown, signal: AbortSignal): Promise<unknown> {
+export async function explainOverlayError(
+  engine: Engine,
+  error: unknown,
+  signal: AbortSignal,
+): Promise<unknown> {
   if (!(error instanceof AppError)) return error
   try {
     const { name, state, manager } = await readMembership(engine, signal)

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { chooseAdvertiseAddress, adaptAddresses, hostOf, portOf, parseSavedAddresses } from './savedAddresses.ts'
+import {
+  chooseAdvertiseAddress,
+  adaptAddresses,
+  hostOf,
+  portOf,
+  parseSavedAddresses,
+} from './savedAddresses.ts'
 
 const saved = { listen: '0.0.0.0:2377', advertise: '10.0.0.11:2377', dataPath: '' }
 
@@ -29,7 +35,13 @@ describe('saved swarm addresses', () => {
 
   it('fall back to all interfaces and the same port on a different host', () => {
     const localAddresses = ['10.0.0.14']
-    expect(adaptAddresses({ ...saved, listen: '10.0.0.11:2378', dataPath: '10.0.0.11' }, localAddresses, '10.0.0.14')).toEqual({
+    expect(
+      adaptAddresses(
+        { ...saved, listen: '10.0.0.11:2378', dataPath: '10.0.0.11' },
+        localAddresses,
+        '10.0.0.14',
+      ),
+    ).toEqual({
       listen: '0.0.0.0:2378',
       advertise: '10.0.0.14',
       dataPath: '',
@@ -42,7 +54,9 @@ describe('saved swarm addresses', () => {
     for (const listen of ['10.0.0.11:2378', '0.0.0.0:2377', '[::]:2377', '[fd00::1]:2377']) {
       expect(adaptAddresses({ ...saved, listen }, localAddresses, '10.0.0.11').listen).toBe(listen)
     }
-    expect(adaptAddresses({ ...saved, dataPath: '10.0.0.11' }, localAddresses, 'x').dataPath).toBe('10.0.0.11')
+    expect(adaptAddresses({ ...saved, dataPath: '10.0.0.11' }, localAddresses, 'x').dataPath).toBe(
+      '10.0.0.11',
+    )
   })
 
   it('advertise the requested address, then the previous one, then that of the default route', () => {

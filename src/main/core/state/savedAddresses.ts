@@ -47,12 +47,18 @@ export const chooseAdvertiseAddress = (
 ): string | null => requested ?? (localAddresses.includes(before) ? before : (localAddresses[0] ?? null))
 
 /** If this host does not have the saved listen address, listens on all interfaces with the same port. */
-export function adaptAddresses(stored: SavedAddresses, localAddresses: readonly string[], advertise: string): SavedAddresses {
+export function adaptAddresses(
+  stored: SavedAddresses,
+  localAddresses: readonly string[],
+  advertise: string,
+): SavedAddresses {
   const has = (address: string): boolean => localAddresses.includes(hostOf(address))
   const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(stored.listen))
   return {
     listen:
-      stored.listen !== '' && (isAnywhere || has(stored.listen)) ? stored.listen : `0.0.0.0:${portOf(stored.listen)}`,
+      stored.listen !== '' && (isAnywhere || has(stored.listen))
+        ? stored.listen
+        : `0.0.0.0:${portOf(stored.listen)}`,
     advertise,
     dataPath: stored.dataPath === '' || has(stored.dataPath) ? stored.dataPath : '',
   }

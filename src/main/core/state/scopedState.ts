@@ -73,5 +73,9 @@ export function watchScoped(
     lastSent = scopeState(scope, feed.state)
     return diffStates(before, lastSent) ?? { reset, synced, asOf }
   }
-  return changeSource(resetChange, (listener) => feed.onDifference((change) => listener(next(change))), signal)
+  return changeSource(
+    resetChange,
+    (listener) => feed.onDifference((change) => listener(next(change))),
+    signal,
+  )
 }

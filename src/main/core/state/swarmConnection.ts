@@ -337,7 +337,8 @@ export class SwarmConnection {
 
   #setSavedError(error: AppErrorData | null): void {
     this.#savedError = error
-    this.#mayRestartSince = error !== null && mayIndicateRestart(error) ? (this.#mayRestartSince ?? performance.now()) : null
+    this.#mayRestartSince =
+      error !== null && mayIndicateRestart(error) ? (this.#mayRestartSince ?? performance.now()) : null
   }
 
   #publish(): void {
@@ -353,7 +354,8 @@ export class SwarmConnection {
     if (this.#fallback !== null && inUse?.state === 'connected') {
       const { manager } = this.#fallback
       const from = this.#deps.others.savedName() ?? this.#deps.name
-      const mayRestart = this.#mayRestartSince !== null && performance.now() - this.#mayRestartSince < RESTART_GRACE_MS
+      const mayRestart =
+        this.#mayRestartSince !== null && performance.now() - this.#mayRestartSince < RESTART_GRACE_MS
       return {
         ...inUse,
         failover: {

@@ -103,7 +103,8 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
       }
       const bytes = Buffer.concat(pieces)
       const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
-      if (DIGEST_PATTERN.test(reference) && reference !== digest) throw { status: 400, code: 'DIGEST_INVALID' }
+      if (DIGEST_PATTERN.test(reference) && reference !== digest)
+        throw { status: 400, code: 'DIGEST_INVALID' }
       await writeFile(blob(digest), bytes)
       tags.set(tag, digest)
       response.writeHead(201, { 'Docker-Content-Digest': digest, Location: `/v2/manifests/${digest}` })
@@ -182,7 +183,8 @@ async function removeUnused(folder: string): Promise<void> {
     const path = join(folder, name)
     // Another process that shares the folder may have deleted the file.
     const used = await stat(path).catch(() => null)
-    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > RETENTION_MS) await rm(path, { force: true })
+    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > RETENTION_MS)
+      await rm(path, { force: true })
   }
 }
 

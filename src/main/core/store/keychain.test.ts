@@ -18,7 +18,10 @@ afterEach(() => {
 })
 
 /** Adds Chromium's version prefix, and decrypts only values that have this prefix or v10. */
-const safeStorage = (prefix: 'v10' | 'v11' | 'v12', ready: Promise<void> = Promise.resolve()): SafeStorage => ({
+const safeStorage = (
+  prefix: 'v10' | 'v11' | 'v12',
+  ready: Promise<void> = Promise.resolve(),
+): SafeStorage => ({
   isAsyncEncryptionAvailable: async () => ready.then(() => true),
   encryptStringAsync: async (secret) => {
     await ready

@@ -63,7 +63,8 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
   try {
     // On Linux, this is true even without a keyring, and `getSelectedStorageBackend` only reflects the desktop environment.
     if (await safeStorage.isAsyncEncryptionAvailable()) {
-      const isSecure = platform !== 'linux' || !usesHardcodedKey(await safeStorage.encryptStringAsync('probe'))
+      const isSecure =
+        platform !== 'linux' || !usesHardcodedKey(await safeStorage.encryptStringAsync('probe'))
       if (isSecure) {
         const seal = (secret: string): Promise<Uint8Array> => safeStorage.encryptStringAsync(secret)
         return { persistent: true, reason: null, seal, open, ...weak }

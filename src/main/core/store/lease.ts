@@ -42,7 +42,9 @@ export function createLease(
   const readCurrent = (): z.infer<typeof row> | null => {
     const found = database.prepare('SELECT program, host, at FROM leases WHERE name = ?').get(name)
     const read = found === undefined ? null : row.parse(found)
-    const isExpired = read !== null && (hasInstanceExited(read, instanceId) || Date.now() - Date.parse(read.at) > LEASE_TTL_MS)
+    const isExpired =
+      read !== null &&
+      (hasInstanceExited(read, instanceId) || Date.now() - Date.parse(read.at) > LEASE_TTL_MS)
     return isExpired ? null : read
   }
   const tryAcquire = (): boolean =>

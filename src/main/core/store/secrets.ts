@@ -55,7 +55,8 @@ export const owners = {
 }
 
 /** Unlock keys and revision variables may exist nowhere else, so the user cannot be asked for them again. */
-const canBeReentered = (owner: string): boolean => !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
+const canBeReentered = (owner: string): boolean =>
+  !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
 
 /** Holds all decrypted secrets in memory while Swarmdeck runs. */
 export class Secrets {

@@ -68,7 +68,10 @@ test('stores the sudo password separately and does not reuse it for another host
   expect(JSON.stringify(bare)).not.toContain('sudo')
   await store.secrets.saveAll('a', given)
   await store.secrets.save('a', 0, 'correct horse')
-  expect(store.secrets.forEndpoint('a', saved.endpoint)).toEqual({ hops: ['correct horse'], sudo: 'battery staple' })
+  expect(store.secrets.forEndpoint('a', saved.endpoint)).toEqual({
+    hops: ['correct horse'],
+    sudo: 'battery staple',
+  })
   store.close()
   const local = { kind: 'local', socket: '/var/run/docker.sock' } as const
   expect(findStaleSecretHops(saved.endpoint, saved.endpoint)).toEqual([])

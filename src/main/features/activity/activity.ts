@@ -71,12 +71,17 @@ export class Activity {
   }
 
   /** Like `list`, but first waits a limited time for Docker's past events to be imported. */
-  async listAfterCatchUp(connectionId: string, filter: ActivityFilter, signal: AbortSignal): Promise<SwarmEvent[]> {
+  async listAfterCatchUp(
+    connectionId: string,
+    filter: ActivityFilter,
+    signal: AbortSignal,
+  ): Promise<SwarmEvent[]> {
     const changed = new WakeableTimer()
     const stop = this.#listen(connectionId, () => changed.wake())
     const until = AbortSignal.any([signal, AbortSignal.timeout(CATCH_UP_TIMEOUT_MS)])
     try {
-      while (!this.#caughtUp.has(connectionId) && !until.aborted) await changed.wait(CATCH_UP_TIMEOUT_MS, until)
+      while (!this.#caughtUp.has(connectionId) && !until.aborted)
+        await changed.wait(CATCH_UP_TIMEOUT_MS, until)
     } finally {
       stop()
     }

@@ -168,7 +168,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
       .get(swarmId, service.name)
     const last = found === undefined ? null : eventRow.parse(found)
     if (changes === 0) return last
-    const continuesSeries = last !== null && last.actorId === service.id && at - Date.parse(last.at) <= MAX_SERIES_GAP_MS
+    const continuesSeries =
+      last !== null && last.actorId === service.id && at - Date.parse(last.at) <= MAX_SERIES_GAP_MS
     const event = toExitEvent(taskExit, {
       service,
       at,

@@ -2,11 +2,19 @@
 import type { PlanField } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { recordOf } from '../../../shared/util/json.ts'
-import { canonicalizeSpec, diffFields, MASKED_VALUE, serviceFields, type NetworkNames } from '../services/index.ts'
+import {
+  canonicalizeSpec,
+  diffFields,
+  MASKED_VALUE,
+  serviceFields,
+  type NetworkNames,
+} from '../services/index.ts'
 
 /** As in `image web:1.0 → web:2.0`. @param before PreviousSpec @param after Spec */
 export function describeServiceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {
-  const [previous, current] = [before, after].map((spec) => serviceFields(canonicalizeSpec(recordOf(spec), networks)))
+  const [previous, current] = [before, after].map((spec) =>
+    serviceFields(canonicalizeSpec(recordOf(spec), networks)),
+  )
   if (previous === undefined || current === undefined) return []
   return (
     diffFields(previous, current, undefined)
@@ -29,7 +37,8 @@ function describeField({ name, now, after }: PlanField): string {
   return isSecret ? `${name} changed` : `${name} ${truncate(now)} → ${truncate(after)}`
 }
 
-const truncate = (value: string): string => (value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}…` : value)
+const truncate = (value: string): string =>
+  value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}…` : value
 
 /** Shows the digests only if the tag is unchanged. */
 export function formatImageChange(before: string, after: string): string {

@@ -30,7 +30,8 @@ export function clusterHandlers(
     info: async ({ connectionId }, { signal }) =>
       readClusterInfo(await clusters.engine(connectionId, signal), signal),
     health: async (input, context) => clusterHealth(await getVisibleState(input, context)),
-    singlePoints: async ({ connectionId }, { signal }) => getSinglePointsOfFailure(await synced(connectionId, signal)),
+    singlePoints: async ({ connectionId }, { signal }) =>
+      getSinglePointsOfFailure(await synced(connectionId, signal)),
     statistics: async (input, context) => clusterStatistics(await getVisibleState(input, context)),
     watch: ({ connectionId }, { signal, caller: { access } }) => {
       const { feed } = clusters.get(connectionId)
@@ -38,7 +39,9 @@ export function clusterHandlers(
     },
     networks: async (input, context) =>
       context.caller.access?.stacks
-        ? [...(await getVisibleState(input, context)).networks.values()].sort((a, b) => byName(a.name, b.name))
+        ? [...(await getVisibleState(input, context)).networks.values()].sort((a, b) =>
+            byName(a.name, b.name),
+          )
         : listNetworks(await clusters.engine(input.connectionId, context.signal), context.signal),
     events: async ({ connectionId, name, since, limit }, { signal, caller: { access } }) => {
       const filter = { name, since: since === undefined ? undefined : Date.parse(since), limit }
@@ -98,5 +101,8 @@ const MAX_SCANNED_EVENTS = 5000
 /** Gap markers are visible to every caller. */
 function isInScope(scope: OwnStacks, connectionId: string, { type, actorName }: SwarmEvent): boolean {
   if (type === 'node' || type === 'other') return false
-  return type === 'record' || scope.has(connectionId, toStackResources(type === 'task' ? 'service' : type, actorName))
+  return (
+    type === 'record' ||
+    scope.has(connectionId, toStackResources(type === 'task' ? 'service' : type, actorName))
+  )
 }

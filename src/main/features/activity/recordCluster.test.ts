@@ -87,11 +87,20 @@ afterEach(async () => {
 function watch(): void {
   const feed = new ClusterFeed(link, () => {})
   feeds.push(feed)
-  stop = recordCluster({ store, feed, engine: () => fake.engine, log: () => {}, containerEnd, notify: () => {} })
+  stop = recordCluster({
+    store,
+    feed,
+    engine: () => fake.engine,
+    log: () => {},
+    containerEnd,
+    notify: () => {},
+  })
 }
 /** Excludes events from before the test started. */
 const listed = (): SwarmEvent[] =>
-  store.list(swarm.ID, { name: 'read_web', since: startedAt, limit: 100 }).filter(({ type }) => type === 'service')
+  store
+    .list(swarm.ID, { name: 'read_web', since: startedAt, limit: 100 })
+    .filter(({ type }) => type === 'service')
 const waitUntilWatched = async (): Promise<void> => {
   await eventually(() => expect(store.watchedUntil(swarm.ID)).not.toBeNull())
 }

@@ -142,7 +142,10 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
       const last = batch.exits.at(-1)
       if (last === undefined || !last.ran) return batch
       try {
-        const end = await containerEnd(last.taskId, AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)]))
+        const end = await containerEnd(
+          last.taskId,
+          AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)]),
+        )
         const why = end.outOfMemory ? 'Out of memory' : last.why
         return { ...batch, exits: [...batch.exits.slice(0, -1), { ...last, why, startedAt: end.startedAt }] }
       } catch {
@@ -260,7 +263,8 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
       }
       if (!isUpdate(event)) return [event]
       const changes = last.get(event.actorId) === event ? changesOf(raw.get(event.actorId)) : []
-      if (!isPlain(event)) return [withChanges(event, changes.length > 0 ? changes : changesFromAttributes(event))]
+      if (!isPlain(event))
+        return [withChanges(event, changes.length > 0 ? changes : changesFromAttributes(event))]
       // Managers also update services internally, such as to assign a network address.
       const isNewChange = changes.length > 0 && changes.join() !== lastChanges(swarmId, event)
       return isNewChange ? [withChanges(event, changes)] : []

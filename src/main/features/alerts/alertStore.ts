@@ -22,7 +22,10 @@ const settings = z.object({
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 
 /** The content of an alert before it is stored. */
-export type AlertDetails = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'>
+export type AlertDetails = Pick<
+  Alert,
+  'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'
+>
 const alertDetails = alert.pick({
   ruleName: true,
   severity: true,
@@ -109,7 +112,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
         .map((each) => row.parse(each)),
     )
   const write = (statement: string, ...values: (string | number | null)[]): number =>
-    withStoreErrors('save the alerts', () => Number(database.prepare(statement).run(...values).lastInsertRowid))
+    withStoreErrors('save the alerts', () =>
+      Number(database.prepare(statement).run(...values).lastInsertRowid),
+    )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
   const readSettings = (): AlertSettings =>
     withStoreErrors('read the alert rules', () => {
@@ -122,7 +127,10 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
         .map(({ id }) => id)
         .filter((id) => rules.every((rule) => rule.channels.includes(id)))
       const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id))
-      return { rules: [...rules, ...newDefaults.map((rule) => ({ ...rule, channels: catchAllChannels }))], channels }
+      return {
+        rules: [...rules, ...newDefaults.map((rule) => ({ ...rule, channels: catchAllChannels }))],
+        channels,
+      }
     })
   return {
     settings: readSettings,

@@ -6,7 +6,12 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { channelDraft, UNTIL_RESOLVED, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import {
+  channelDraft,
+  UNTIL_RESOLVED,
+  type AlertChannel,
+  type AlertRule,
+} from '../../../shared/model/alert.ts'
 import type { NodeMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import {
@@ -79,7 +84,8 @@ const add = (draft: Parameters<typeof channelDraft.parse>[0]): Promise<AlertChan
   alerts.addChannel(channelDraft.parse(draft))
 /** Alerts that fire together are sent once no more have fired for this long. */
 const GROUP_WAIT_MS = 10_000
-const alertStates = (): [string, boolean][] => alertStore.listRecent('a').map(({ text, endedAt }) => [text, endedAt !== null])
+const alertStates = (): [string, boolean][] =>
+  alertStore.listRecent('a').map(({ text, endedAt }) => [text, endedAt !== null])
 const setChannels = (channels: string[]): void =>
   alertStore.updateSettings((before) => {
     const node = before.rules.find(({ id }) => id === 'node')
@@ -215,7 +221,8 @@ it('previews how often a rule would have fired, from past alerts and from record
     memory: [],
     disk: [],
   })
-  const preview = (rule: AlertRule) => previewRule(rule, { alertStore, cluster: clusters[0]!, readHistory: past }, Date.now())
+  const preview = (rule: AlertRule) =>
+    previewRule(rule, { alertStore, cluster: clusters[0]!, readHistory: past }, Date.now())
   expect(await preview(node)).toEqual({ day: 1, week: 1, basis: 'past alerts', highest: null })
   expect(await preview({ ...node, only: ['w2'] })).toMatchObject({ day: 0, week: 0 })
   expect(await preview({ ...cpu, only: ['w1'] })).toMatchObject({
@@ -236,7 +243,11 @@ it('counts and charts a short peak that the weekly averages hide', async () => {
   }
   const cpu = alertStore.settings().rules.find(({ id }) => id === 'cpu')!
   const rule = { ...cpu, only: ['w1'], minutes: 5 }
-  const { day, week, highest } = await previewRule(rule, { alertStore, cluster: clusters[0]!, readHistory: past }, Date.now())
+  const { day, week, highest } = await previewRule(
+    rule,
+    { alertStore, cluster: clusters[0]!, readHistory: past },
+    Date.now(),
+  )
   expect([day, week, highest?.percents.filter((percent) => percent === 96).length]).toEqual([1, 1, 1])
 })
 
@@ -416,7 +427,8 @@ it('subscribes a new channel to all or selected rules, and keeps its subscriptio
   const subscriptions = () => alerts.rules().rules.map((rule) => [rule.id, ...rule.channels])
   expect(
     subscriptions().every(
-      ([rule, ...alertStates]) => alertStates.includes(all.id) && alertStates.includes(one.id) === (rule === 'node'),
+      ([rule, ...alertStates]) =>
+        alertStates.includes(all.id) && alertStates.includes(one.id) === (rule === 'node'),
     ),
   ).toBe(true)
   const before = subscriptions()
@@ -481,7 +493,10 @@ const isDown = expect.stringMatching(/^\[prod\] w1 is down \(since .*\d\d:\d\d .
 it.skipIf(isWindows)('sends reminders at the interval of the rule, unless the alert is muted', async () => {
   const { id, lines } = await addFileChannel()
   setChannels([id])
-  alertStore.updateSettings((before) => ({ ...before, rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })) }))
+  alertStore.updateSettings((before) => ({
+    ...before,
+    rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })),
+  }))
   setNodesDown('w1')
   for (const after of [0, MINUTE_MS, 2 * MINUTE_MS, 3 * HOUR_MS, 4.1 * HOUR_MS, 5 * HOUR_MS]) {
     alerts.evaluate(startTime + after)
@@ -621,7 +636,8 @@ it('alerts on a failed deploy until a later one succeeds', () => {
       outcome,
       detail: 'the build failed',
     })
-  const failures = () => findFailures(store.audit.failed('a', new Date(startTime - HOUR_MS).toISOString()), [], [])
+  const failures = () =>
+    findFailures(store.audit.failed('a', new Date(startTime - HOUR_MS).toISOString()), [], [])
   const check = (after: number) => {
     clusters = [{ ...cluster('a', 'prod', { nodes: nodes([]) }), failures }]
     alerts.evaluate(startTime + after * MINUTE_MS)

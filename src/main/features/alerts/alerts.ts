@@ -85,13 +85,16 @@ export class Alerts {
   evaluate(now = Date.now()): void {
     const { rules } = this.#deps.alertStore.settings()
     const updates = this.#deps.clusters().map((cluster) => {
-      if (cluster.isOffline !== true) return this.#updateAlerts(cluster, evaluateRules(rules, cluster, now), rules, now)
+      if (cluster.isOffline !== true)
+        return this.#updateAlerts(cluster, evaluateRules(rules, cluster, now), rules, now)
       this.#restartWaiting(cluster.id)
       return null
     })
     const self = this.#deps.self?.()
     if (self !== undefined)
-      updates.push(this.#updateAlerts(SELF, evaluateSelfRules(rules, self.checks, self.isOffline), rules, now))
+      updates.push(
+        this.#updateAlerts(SELF, evaluateSelfRules(rules, self.checks, self.isOffline), rules, now),
+      )
     this.#notifier.notify(
       updates.filter((each) => each !== null),
       now,
@@ -192,7 +195,10 @@ export class Alerts {
   }
 
   /** @throws AppError `engine.notFound` */
-  async changeChannel(id: string, { kind, name, target, page, rules: ruleIds }: ChannelChange): Promise<void> {
+  async changeChannel(
+    id: string,
+    { kind, name, target, page, rules: ruleIds }: ChannelChange,
+  ): Promise<void> {
     const known = this.#deps.alertStore.settings().channels.find((each) => each.id === id)
     if (known?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
     const keepsUrl = kind === 'webhook' && target === ''
@@ -278,7 +284,8 @@ export class Alerts {
       if (rule?.on && now - clearedAt < RESOLVE_DELAY_MS) continue
       this.#clearedSince.delete(scopedKey(key))
       // A failure that expired without being fixed must not be announced as resolved.
-      const isOld = rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
+      const isOld =
+        rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
       // Downtime is reported after it is over, so there is nothing to resolve.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
       alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isOld && !isDowntime)

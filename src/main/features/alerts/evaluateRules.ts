@@ -38,7 +38,11 @@ export interface ClusterSnapshot {
 const METRIC_LABELS = { cpu: 'CPU', memory: 'memory', disk: 'disk' } as const
 export const MAX_METRICS_AGE_MS = 3 * 60_000
 
-export function evaluateRules(rules: readonly AlertRule[], snapshot: ClusterSnapshot, now: number): Evaluation {
+export function evaluateRules(
+  rules: readonly AlertRule[],
+  snapshot: ClusterSnapshot,
+  now: number,
+): Evaluation {
   const { state } = snapshot
   const isUnreachable = state.link.state === 'reconnecting' || (state.link.state === 'failed' && state.synced)
   const isConnected = state.link.state === 'connected' && state.problem === null && snapshot.health !== null
@@ -50,9 +54,11 @@ export function evaluateRules(rules: readonly AlertRule[], snapshot: ClusterSnap
       if (when.kind === 'away') return isUnreachable ? [observeUnreachable(rule, snapshot)] : []
       if (when.kind === 'failed') return observeFailures(rule, when, snapshot)
       if (when.kind === 'self' || !isConnected) return []
-      return (when.kind === 'figure' ? observeUsage(rule, when, snapshot, used) : observeFindings(rule, when, snapshot)).filter(
-        ({ details }) => isInRuleScope(rule, details, state),
-      )
+      return (
+        when.kind === 'figure'
+          ? observeUsage(rule, when, snapshot, used)
+          : observeFindings(rule, when, snapshot)
+      ).filter(({ details }) => isInRuleScope(rule, details, state))
     })
   const kinds = new Map(rules.map(({ id, when }) => [id, when]))
   return {
@@ -74,11 +80,17 @@ export function evaluateRules(rules: readonly AlertRule[], snapshot: ClusterSnap
 
 /** A problem of Swarmdeck itself, or null if there is none. Problems with different subjects are separate alerts. */
 export type SelfCheck =
-  (Pick<AlertDetails, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string }) | 'unknown' | null
+  | (Pick<AlertDetails, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string })
+  | 'unknown'
+  | null
 export type SelfChecks = Readonly<Record<Condition<'self'>['what'], SelfCheck>>
 
 /** @param isOffline nothing outside this computer can be checked */
-export function evaluateSelfRules(rules: readonly AlertRule[], checks: SelfChecks, isOffline: boolean): Evaluation {
+export function evaluateSelfRules(
+  rules: readonly AlertRule[],
+  checks: SelfChecks,
+  isOffline: boolean,
+): Evaluation {
   const checkOf = ({ when }: AlertRule): SelfCheck => {
     if (when.kind !== 'self') return null
     return isOffline && when.what !== 'downtime' ? 'unknown' : checks[when.what]
@@ -109,7 +121,11 @@ const observeUnreachable = (rule: AlertRule, { name, state: { link } }: ClusterS
 
 type Condition<K extends AlertRule['when']['kind']> = Extract<AlertRule['when'], { kind: K }>
 
-const observeFindings = (rule: AlertRule, { findings: kinds }: Condition<'finding'>, { health }: ClusterSnapshot): Observation[] =>
+const observeFindings = (
+  rule: AlertRule,
+  { findings: kinds }: Condition<'finding'>,
+  { health }: ClusterSnapshot,
+): Observation[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
     .map(({ kind, severity, text, because, remedy, link, subject }) => ({
@@ -126,7 +142,11 @@ const observeFindings = (rule: AlertRule, { findings: kinds }: Condition<'findin
 export const topicOf = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
 
-const observeFailures = (rule: AlertRule, { what: usage }: Condition<'failed'>, { failures }: ClusterSnapshot): Observation[] =>
+const observeFailures = (
+  rule: AlertRule,
+  { what: usage }: Condition<'failed'>,
+  { failures }: ClusterSnapshot,
+): Observation[] =>
   failures()
     .filter((each) => each.what === usage)
     .filter(({ target }) => rule.only.length === 0 || rule.only.includes(target))
@@ -209,9 +229,13 @@ function observeUsage(
   })
 }
 
-export function createUsageLookup({ metrics, state: { nodes, services } }: ClusterSnapshot, now: number): UsageLookup {
+export function createUsageLookup(
+  { metrics, state: { nodes, services } }: ClusterSnapshot,
+  now: number,
+): UsageLookup {
   const byNode = new Map((metrics?.nodes ?? []).map((node) => [node.nodeId, node]))
-  const isFresh = (at: string | undefined): boolean => at !== undefined && now - Date.parse(at) <= MAX_METRICS_AGE_MS
+  const isFresh = (at: string | undefined): boolean =>
+    at !== undefined && now - Date.parse(at) <= MAX_METRICS_AGE_MS
   return (id, metric) => {
     if (nodes.has(id)) {
       const node = byNode.get(id)

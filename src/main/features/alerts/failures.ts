@@ -31,7 +31,13 @@ export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 /** The audit log user for automation rules. Their failures are reported per rule instead. */
 export const RULE_USER = 'a rule'
 
-const DEPLOY_ACTIONS = new Set(['stack.deploy', 'stack.deployNewest', 'stack.restore', 'app.deploy', 'app.switch'])
+const DEPLOY_ACTIONS = new Set([
+  'stack.deploy',
+  'stack.deployNewest',
+  'stack.restore',
+  'app.deploy',
+  'app.switch',
+])
 
 /**
  * @param entries the most recent audit entry of each target, if it failed

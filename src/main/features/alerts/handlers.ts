@@ -30,15 +30,21 @@ export const alertsHandlers = (
         metrics.charts(connectionId, subject, range, signal)
       return await previewRule(rule, { alertStore, cluster, readHistory }, Date.now())
     },
-    saveRule: async (rule) => alertStore.updateSettings((before) => ({ ...before, rules: upsertRule(before.rules, rule) })),
+    saveRule: async (rule) =>
+      alertStore.updateSettings((before) => ({ ...before, rules: upsertRule(before.rules, rule) })),
     removeRule: async ({ id }) =>
-      alertStore.updateSettings((before) => ({ ...before, rules: before.rules.filter((rule) => rule.id !== id) })),
+      alertStore.updateSettings((before) => ({
+        ...before,
+        rules: before.rules.filter((rule) => rule.id !== id),
+      })),
     addChannel: async (draft) => {
       await confirmCommand(draft)
       return await alerts.addChannel(draft)
     },
     changeChannel: async ({ id, to }) => {
-      const isSame = alertStore.settings().channels.some((each) => each.id === id && each.target === to.target)
+      const isSame = alertStore
+        .settings()
+        .channels.some((each) => each.id === id && each.target === to.target)
       if (!isSame) await confirmCommand(to)
       await alerts.changeChannel(id, to)
     },

@@ -71,7 +71,11 @@ export function buildMessage(
 const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 
-function formatBody(state: 'firing' | 'resolved', notifications: readonly AlertNotification[], maxLength: number): string {
+function formatBody(
+  state: 'firing' | 'resolved',
+  notifications: readonly AlertNotification[],
+  maxLength: number,
+): string {
   const [first] = notifications
   if (first === undefined) return ''
   if (notifications.length === 1) {
@@ -80,13 +84,18 @@ function formatBody(state: 'firing' | 'resolved', notifications: readonly AlertN
     const since = ` (since ${formatTime(first.alert.since)})`
     return `${truncate(formatAlert(first), maxLength - since.length)}${since}`
   }
-  const since = notifications.map(({ alert }) => alert.since).reduce((one, other) => (one < other ? one : other))
+  const since = notifications
+    .map(({ alert }) => alert.since)
+    .reduce((one, other) => (one < other ? one : other))
   const lines = [
-    state === 'resolved' ? `Resolved: ${notifications.length} alerts` : `${notifications.length} alerts since ${formatTime(since)}`,
+    state === 'resolved'
+      ? `Resolved: ${notifications.length} alerts`
+      : `${notifications.length} alerts since ${formatTime(since)}`,
   ]
   let remaining = maxLength - (lines[0]?.length ?? 0)
   for (const [index, each] of notifications.entries()) {
-    const text = state === 'resolved' ? `${each.alert.text} (${formatDuration(each.alert)})` : formatAlert(each)
+    const text =
+      state === 'resolved' ? `${each.alert.text} (${formatDuration(each.alert)})` : formatAlert(each)
     const line = `- ${truncate(text, MAX_LINE_LENGTH)}`
     const rest = `- and ${notifications.length - index} more`
     // Leave space for the "and N more" line, unless this is the last alert.

@@ -125,7 +125,10 @@ export class Notifier {
       const failure = this.#backoffs.get(channel.id)?.failure ?? null
       const maxLength = failure === null ? MAX_TEXT_LENGTH : RETRY_TEXT_LENGTH
       try {
-        await this.#deliver(channel, buildMessage(state, notifications, { cluster, page: channel.page }, maxLength))
+        await this.#deliver(
+          channel,
+          buildMessage(state, notifications, { cluster, page: channel.page }, maxLength),
+        )
       } catch (thrown) {
         return this.#backOff(channel, cluster.id, toAppError(thrown, `Notifying ${channel.name}`), now)
       }
@@ -148,7 +151,8 @@ export class Notifier {
       this.#backoffs.set(id, { until: now + waitMs, attempts, failure })
       return
     }
-    const delayMs = typeof waitMs === 'number' ? waitMs : Math.min(INITIAL_BACKOFF_MS * 2 ** (attempts - 1), MAX_BACKOFF_MS)
+    const delayMs =
+      typeof waitMs === 'number' ? waitMs : Math.min(INITIAL_BACKOFF_MS * 2 ** (attempts - 1), MAX_BACKOFF_MS)
     this.#backoffs.set(id, { until: now + delayMs, attempts, failure: { clusterId, error } })
     this.#deps.log('warn', 'An alert could not be delivered', { channel: name, error: error.message })
   }
@@ -168,11 +172,17 @@ export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =
   })
 
 /** Returns at most one firing and one resolved message. */
-function findDueMessages({ cluster, firing, resolved }: ClusterAlerts, channel: Channel, now: number): DueMessage[] {
+function findDueMessages(
+  { cluster, firing, resolved }: ClusterAlerts,
+  channel: Channel,
+  now: number,
+): DueMessage[] {
   const subscribed = firing.filter(
     ({ rule, alert }) => rule.channels.includes(channel.id) && !isQuiet(channel.quiet, alert, now),
   )
-  const unsent = subscribed.filter(({ told }) => told[channel.id] === undefined).map(({ alert }) => ({ alert }))
+  const unsent = subscribed
+    .filter(({ told }) => told[channel.id] === undefined)
+    .map(({ alert }) => ({ alert }))
   const reminders = subscribed.flatMap(({ rule, alert, told }) => {
     const last = told[channel.id]
     const isDue =

@@ -2,7 +2,13 @@
 import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/model/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { AlertStore } from './alertStore.ts'
-import { isInRuleScope, subjectsOf, topicOf, createUsageLookup, type ClusterSnapshot } from './evaluateRules.ts'
+import {
+  isInRuleScope,
+  subjectsOf,
+  topicOf,
+  createUsageLookup,
+  type ClusterSnapshot,
+} from './evaluateRules.ts'
 
 type History = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk'>
 type MetricRule = AlertRule & { readonly when: { readonly kind: 'figure' } }
@@ -156,7 +162,9 @@ function previewFromAlerts(
 ): Omit<RulePreview, 'highest' | 'basis'> {
   const { when } = rule
   const waitMinutes = new Map(store.settings().rules.map((each) => [each.id, each.minutes]))
-  const unreachableRuleIds = new Set(store.settings().rules.flatMap((each) => (each.when.kind === 'away' ? each.id : [])))
+  const unreachableRuleIds = new Set(
+    store.settings().rules.flatMap((each) => (each.when.kind === 'away' ? each.id : [])),
+  )
   /** When the last counted alert of each subject ended. */
   const lastEnd = new Map<string, number>()
   const count = { day: 0, week: 0 }

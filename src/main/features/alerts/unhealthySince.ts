@@ -6,7 +6,10 @@ import type { AlertStore } from './alertStore.ts'
 /** An ISO timestamp, or null if the cluster is healthy or has not been connected. */
 export type UnhealthySince = (summary: Omit<LiveSummary, 'figures'>) => string | null
 
-export function trackUnhealthySince(store: Pick<AlertStore, 'listFiring'>, now = () => new Date()): UnhealthySince {
+export function trackUnhealthySince(
+  store: Pick<AlertStore, 'listFiring'>,
+  now = () => new Date(),
+): UnhealthySince {
   const cache = new Map<string, { readonly about: string; readonly since: string }>()
   return ({ connectionId, link, problem, worst }) => {
     if (link.state === 'failed' || link.state === 'reconnecting') return link.lastLiveAt ?? link.since

@@ -164,7 +164,13 @@ secrets: { key: { file: key.txt } }
         /web:2\.0\S* \[KEY=variable-4711\] shop_key$/,
       )
     }, 180_000)
-    const filesWithSecrets = tryOn(2, 'grep', '-rl', ...secrets.flatMap((each) => ['-e', each]), '/var/lib/swarmdeck')
+    const filesWithSecrets = tryOn(
+      2,
+      'grep',
+      '-rl',
+      ...secrets.flatMap((each) => ['-e', each]),
+      '/var/lib/swarmdeck',
+    )
     expect(filesWithSecrets).toBe('')
     expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe('shop\n3 nodes\n')
   }, 600_000)

@@ -117,7 +117,12 @@ export class Handovers {
       const duplicate = remote.find(
         (other) => !other.fromLabels && (other.on || !rule.on) && describeWork(other) === wanted,
       )
-      return { id: rule.id, wasOn: rule.on, replaces, ...(!replaces && duplicate && { twinId: duplicate.id }) }
+      return {
+        id: rule.id,
+        wasOn: rule.on,
+        replaces,
+        ...(!replaces && duplicate && { twinId: duplicate.id }),
+      }
     })
     const state = { ...options, host: remoteHost.name, rules: entries }
     journal.setRecovery(operationId, state)
@@ -202,7 +207,8 @@ export class Handovers {
     const { operationId, state } = handover
     try {
       const result = await link.use((remoteHost) => {
-        if (remoteHost.name === state.host) return this.#transfer(handover, withDeadline(remoteHost, REQUEST_TIMEOUT_MS))
+        if (remoteHost.name === state.host)
+          return this.#transfer(handover, withDeadline(remoteHost, REQUEST_TIMEOUT_MS))
         throw new AppError('engine.conflict', `${state.host} is no longer the always-on host.`)
       })
       journal.setRecovery(operationId, null)

@@ -51,14 +51,23 @@ export function createAlwaysOnFeature(
   const hostWatch = new HostWatch(hostConnection)
   const downtime = new DowntimeWatch(store.database, deps.host === 'browser', Date.now())
   const handovers = new Handovers({ journal, rules, link: hostConnection, heartbeat })
-  const getMoveDeps = (): MoveDeps => ({ ...core, stacks, savedCredentials, localClient: localClient(), heartbeat, handovers })
+  const getMoveDeps = (): MoveDeps => ({
+    ...core,
+    stacks,
+    savedCredentials,
+    localClient: localClient(),
+    heartbeat,
+    handovers,
+  })
   const moves = new Moves(hostConnection, getMoveDeps)
   const resumedAt = new Map<string, number>()
 
   const openTransportTo = async (name: string) => {
     // The UI works only with the API of its own version.
     if (hostConnection.chosen()?.name === name)
-      return hostConnection.use(async (remote) => (await hostConnection.requireSameVersion(remote)).openTransport())
+      return hostConnection.use(async (remote) =>
+        (await hostConnection.requireSameVersion(remote)).openTransport(),
+      )
     throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {
       hint: 'Choose it again in the settings on this computer.',
     })
@@ -94,7 +103,9 @@ export function createAlwaysOnFeature(
         const remote = withDeadline(await hostConnection.requireSameVersion(host), PLAN_TIMEOUT_MS, signal)
         const remoteConnections = await remote.client.connections.list()
         const all = (await localClient().connections.list()).filter(({ demo }) => !demo)
-        return Promise.all(all.map(async (each) => (await planMove(each, remote, remoteConnections, getMoveDeps())).plan))
+        return Promise.all(
+          all.map(async (each) => (await planMove(each, remote, remoteConnections, getMoveDeps())).plan),
+        )
       }),
   }
 
@@ -159,7 +170,13 @@ export function createAlwaysOnFeature(
       if (isService) return { name: hostname(), here: true }
       const configured = hostConnection.chosen()
       const status = hostWatch.status()
-      return configured && { name: configured.name, here: false, ...(status && { reachable: status.error === null }) }
+      return (
+        configured && {
+          name: configured.name,
+          here: false,
+          ...(status && { reachable: status.error === null }),
+        }
+      )
     },
     close: () => void hostConnection.dispose(),
   }

@@ -11,8 +11,20 @@ import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Handovers } from './handover.ts'
 import { moveAlerts } from './moveAlerts.ts'
 import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
-import { addDestination, toRemoteEndpoint, authorizeHostKey, withHostKeyTrust, trustNodes } from './moveAccess.ts'
-import { stacksDeployedBy, findMissingDestinations, planMove, destinationsUsedBy, type PlanDeps } from './movePlan.ts'
+import {
+  addDestination,
+  toRemoteEndpoint,
+  authorizeHostKey,
+  withHostKeyTrust,
+  trustNodes,
+} from './moveAccess.ts'
+import {
+  stacksDeployedBy,
+  findMissingDestinations,
+  planMove,
+  destinationsUsedBy,
+  type PlanDeps,
+} from './movePlan.ts'
 
 export interface MoveDeps extends PlanDeps {
   readonly handovers: Handovers
@@ -92,7 +104,9 @@ export async function prepareMove(
     const secrets = store.secrets.forEndpoint(connection.id, endpoint)
     const limit = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
     const problems =
-      planned.plan.logins.length > 0 ? await authorizeHostKey(connection, planned.route, secrets, remote, deps, limit()) : []
+      planned.plan.logins.length > 0
+        ? await authorizeHostKey(connection, planned.route, secrets, remote, deps, limit())
+        : []
     const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, planned.route, secrets) }
     try {
       await verify(draft)

@@ -57,11 +57,16 @@ export async function addDestination(
     place.kind === 'ssh'
       ? { place: await toRemoteLocation(place, secrets.forEndpoint(owner, place.endpoint), deps) }
       : { secretKey: secrets.get(owner) ?? undefined }
-  await withHostKeyTrust(() => remote.client.backups.saveDestination({ ...draft, ...overrides }), remote, deps)
+  await withHostKeyTrust(
+    () => remote.client.backups.saveDestination({ ...draft, ...overrides }),
+    remote,
+    deps,
+  )
 }
 
 /** This computer's private keys are never copied, because the host has its own key. */
-export const usesKeyAuth = ({ kind }: SshAuth): boolean => kind === 'auto' || kind === 'agent' || kind === 'key'
+export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
+  kind === 'auto' || kind === 'agent' || kind === 'key'
 
 /** The same route, without this computer's SSH aliases and keys. */
 export function toRemoteEndpoint(
@@ -93,7 +98,11 @@ const unknownKey = z.object({
 })
 
 /** Makes the always-on host trust an unknown SSH host key if this computer already trusts it. */
-async function trustIfKnownLocally(error: unknown, remote: RemoteHost, { linkDeps }: AccessDeps): Promise<boolean> {
+async function trustIfKnownLocally(
+  error: unknown,
+  remote: RemoteHost,
+  { linkDeps }: AccessDeps,
+): Promise<boolean> {
   if (!(error instanceof AppError) || error.code !== 'ssh.hostKeyUnknown') return false
   const { data: at } = unknownKey.safeParse(error.details)
   if (at === undefined) return false
@@ -106,7 +115,11 @@ async function trustIfKnownLocally(error: unknown, remote: RemoteHost, { linkDep
 }
 
 /** Retries `attempt` after each unknown SSH host key along the route that can be trusted. */
-export async function withHostKeyTrust<T>(attempt: () => Promise<T>, remote: RemoteHost, deps: AccessDeps): Promise<T> {
+export async function withHostKeyTrust<T>(
+  attempt: () => Promise<T>,
+  remote: RemoteHost,
+  deps: AccessDeps,
+): Promise<T> {
   for (;;) {
     try {
       return await attempt()
@@ -134,7 +147,9 @@ export async function trustNodes(
       attemptAfterAbort: true,
     })
     const failed = links.flatMap(({ state }) => (state.state === 'failed' ? [state.error] : []))
-    const trusted = await Promise.all(failed.map((error) => trustIfKnownLocally(AppError.fromData(error), remote, deps)))
+    const trusted = await Promise.all(
+      failed.map((error) => trustIfKnownLocally(AppError.fromData(error), remote, deps)),
+    )
     if (trusted.includes(true)) await test()
   } catch (error) {
     deps.linkDeps.log('info', 'The node connections could not be tested on the always-on host', {

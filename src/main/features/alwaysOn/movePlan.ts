@@ -13,7 +13,10 @@ import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './moveAccess.ts'
 
 export type PlanDeps = StackDeps & AlertDeps & AccessDeps
 
-export const destinationsUsedBy = ({ actions }: AutomationState, all: readonly DestinationMatch[]): DestinationMatch[] =>
+export const destinationsUsedBy = (
+  { actions }: AutomationState,
+  all: readonly DestinationMatch[],
+): DestinationMatch[] =>
   all.filter(({ destination: { name } }) =>
     actions.some((each) => 'destination' in each && each.destination === name),
   )
@@ -22,7 +25,9 @@ export const findMissingDestinations = (
   rules: readonly AutomationState[],
   all: readonly DestinationMatch[],
 ): DestinationMatch[] =>
-  all.filter((each) => each.state === 'missing' && rules.some((rule) => destinationsUsedBy(rule, [each]).length > 0))
+  all.filter(
+    (each) => each.state === 'missing' && rules.some((rule) => destinationsUsedBy(rule, [each]).length > 0),
+  )
 
 /** The stacks whose newest commit the rule deploys. */
 export const stacksDeployedBy = ({ actions }: AutomationState): string[] =>
@@ -93,7 +98,9 @@ export async function planMove(
     if (endpoint.kind !== 'ssh') return `It is reachable only from this computer (${addressOf(endpoint)})`
     if (route.some(({ proxyCommand }) => proxyCommand !== null))
       return 'It connects through a ProxyCommand on this computer'
-    if (route.some(({ hop, index }) => hop.auth.kind === 'password' && (secrets.hops[index] ?? null) === null))
+    if (
+      route.some(({ hop, index }) => hop.auth.kind === 'password' && (secrets.hops[index] ?? null) === null)
+    )
       return 'Its password is not stored on this computer. Connect to it first'
     if (keyAuthHops.length > 0 && connection.readOnly)
       return `It is read-only, so the SSH key of ${remote.name} cannot be added to its servers`

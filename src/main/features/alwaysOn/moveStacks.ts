@@ -118,7 +118,9 @@ export async function moveStacks(
   }
   const failed = new Map<string, string>()
   for (const [stack, since] of ahead) {
-    const all = finishedSince(stacks.revisions.list(swarmId, stack), since).map((each) => exportRevision(each, stacks))
+    const all = finishedSince(stacks.revisions.list(swarmId, stack), since).map((each) =>
+      exportRevision(each, stacks),
+    )
     try {
       for (const revisions of splitIntoFrames(all))
         await client.alwaysOn.takeRevisions({ connectionId, swarmId, revisions })

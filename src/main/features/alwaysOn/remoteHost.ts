@@ -48,7 +48,10 @@ export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: Abo
       const message = timeout.aborted
         ? `${remote.name} did not respond within ${timeoutMs / 1000} s.`
         : `The connection to ${remote.name} was lost.`
-      throw new AppError('rpc.disconnected', message, { hint: `Check that ${remote.name} is running.`, cause })
+      throw new AppError('rpc.disconnected', message, {
+        hint: `Check that ${remote.name} is running.`,
+        cause,
+      })
     }
     return { result: method(input, { signal: any }), fail }
   }
@@ -90,7 +93,8 @@ const CONNECT_TIMEOUT_MS = 20_000
 export async function connectRemoteHost(host: Host, signal: AbortSignal): Promise<RemoteHost> {
   const shell = await host.shell(signal)
   const output = await shell.runOrThrow(READ_INSTALLATION_SCRIPT, { signal, asRoot: true })
-  const readField = (name: string): string => new RegExp(`^${name} (.+)$`, 'm').exec(output)?.[1]?.trim() ?? ''
+  const readField = (name: string): string =>
+    new RegExp(`^${name} (.+)$`, 'm').exec(output)?.[1]?.trim() ?? ''
   const token = readField('token')
   if (token === '')
     throw new AppError('host.commandFailed', `Swarmdeck is not installed as a service on ${host.address}.`, {

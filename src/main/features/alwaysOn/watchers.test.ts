@@ -181,7 +181,10 @@ describe('an attached desktop', () => {
     await advance(3 * MINUTE)
     const countFor = async (name: string, limit: Partial<PersonDraft>) => {
       const { token } = await client.people.add(personDraft.parse({ name, role: 'operator', ...limit }))
-      const caller = { via: 'browser', ...app.people.authenticate(token, 'a test', () => {})!.caller } as const
+      const caller = {
+        via: 'browser',
+        ...app.people.authenticate(token, 'a test', () => {})!.caller,
+      } as const
       return (await firstOf(localClient(contract, app.handlers, caller).alerts.watch({ connectionId })))
         .length
     }

@@ -131,7 +131,8 @@ export class DowntimeWatch {
     const outage = this.#document.read()?.lastOutage ?? null
     if (outage === null || Math.abs(now - outage.to) > REPORT_FOR_MS) return null
     const minutes = Math.round((outage.to - outage.from) / 60_000)
-    const duration = minutes < 120 ? pluralize(minutes, 'minute') : pluralize(Math.round(minutes / 60), 'hour')
+    const duration =
+      minutes < 120 ? pluralize(minutes, 'minute') : pluralize(Math.round(minutes / 60), 'hour')
     return {
       subject: String(outage.to),
       severity: 'degraded',

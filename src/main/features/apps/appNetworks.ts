@@ -63,7 +63,11 @@ export async function findNetworks(
  * Attaches the service to exactly these networks, plus Traefik's network.
  * @param proxyNetwork the network's name, or null if Traefik does not route to the service
  */
-export function withNetworks(spec: RawSpec, { wanted, all }: ResolvedNetworks, proxyNetwork: string | null): RawSpec {
+export function withNetworks(
+  spec: RawSpec,
+  { wanted, all }: ResolvedNetworks,
+  proxyNetwork: string | null,
+): RawSpec {
   const current = attachmentsOf(spec)
   const keptIds = new Set([
     proxyNetwork,
@@ -101,7 +105,9 @@ export const withoutAliases = (template: RawSpec['TaskTemplate']): RawSpec['Task
 /** Copies the canary's task template to the app's service, keeping the app's network aliases. */
 export function adoptTaskTemplate(current: RawSpec, next: RawSpec): RawSpec {
   const currentNetworks = attachmentsOf(current)
-  const networks = attachmentsOf(next).map((each) => currentNetworks.find(({ Target }) => Target === each.Target) ?? each)
+  const networks = attachmentsOf(next).map(
+    (each) => currentNetworks.find(({ Target }) => Target === each.Target) ?? each,
+  )
   return withAttachments({ ...current, TaskTemplate: next.TaskTemplate }, networks)
 }
 

@@ -35,7 +35,14 @@ const record: AppRecord = {
   buildSecrets: [],
   pinnedTo: '',
 }
-const resources: AppResources = { proxy: null, network: null, secrets: null, volumes: null, networks: null, healthTiming: {} }
+const resources: AppResources = {
+  proxy: null,
+  network: null,
+  secrets: null,
+  volumes: null,
+  networks: null,
+  healthTiming: {},
+}
 const local = { driver: 'local', options: {}, labels: {} }
 const first = createAppSpec({ app: 'shop', login: '' }, record, resources)
 const settings = { app: 'shop', login: '' }
@@ -147,7 +154,10 @@ it('custom Traefik labels survive address changes, and removing the domain detac
     'traefik.http.middlewares.office.ipallowlist.sourcerange': '10.0.0.0/8',
   }
   const middlewares = 'traefik.http.routers.shop.middlewares'
-  const edited = { ...withDomain, Labels: { ...labelsOf(withDomain), ...customLabels, [middlewares]: 'office,shop-retry' } }
+  const edited = {
+    ...withDomain,
+    Labels: { ...labelsOf(withDomain), ...customLabels, [middlewares]: 'office,shop-retry' },
+  }
   const address = { domains: ['www.shop.example'], path: '', user: '', headers: { A: 'b' }, password: '' }
   const moved = withSettings(edited, { ...settings, address }, record, routed)
   expect(labelsOf(moved)).toMatchObject({
@@ -178,5 +188,7 @@ it('adds a health check only if the image has a shell and no built-in check', ()
   expect(checkOf(true, false)).toMatchObject({ Test: ['CMD-SHELL', expect.stringContaining('0BB8')] })
   expect([checkOf(true, true), checkOf(false, false)]).toEqual([undefined, undefined])
   const withHealthPath = { ...record, healthCheck: '/healthz' }
-  expect(() => withHealthCheck(first, withHealthPath, { hasShell: false, hasCheck: false }, {})).toThrow('no shell')
+  expect(() => withHealthCheck(first, withHealthPath, { hasShell: false, hasCheck: false }, {})).toThrow(
+    'no shell',
+  )
 })

@@ -2,7 +2,12 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readAppAddress, basicAuthKey, getProxyNetwork } from '../../../shared/apps/appAddress.ts'
-import { imageLabelPrefix, readAppRecord, toAppRecordLabel, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import {
+  imageLabelPrefix,
+  readAppRecord,
+  toAppRecordLabel,
+  type AppRecord,
+} from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
@@ -29,7 +34,8 @@ export type DeployApp = ActionOf<'app.deploy'>
  * label, because changing the value of a shared label would stop running tasks.
  */
 export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
-const versionConstraint = (app: string, commit: string): string => `node.labels.${versionLabelKey(app, commit)}==1`
+const versionConstraint = (app: string, commit: string): string =>
+  `node.labels.${versionLabelKey(app, commit)}==1`
 export const isVersionConstraint = (app: string, constraint: string): boolean =>
   constraint.startsWith(`node.labels.${versionLabelKey(app, '')}`)
 
@@ -105,7 +111,12 @@ export function updateAppSpec(
   record: AppRecord,
   resources: AppResources,
 ): RawSpec {
-  const next = withSettings(withVersion(spec, requested.app, getLatestVersion(record)), requested, record, resources)
+  const next = withSettings(
+    withVersion(spec, requested.app, getLatestVersion(record)),
+    requested,
+    record,
+    resources,
+  )
   return replicas === undefined
     ? next
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
@@ -226,7 +237,13 @@ export function withHealthCheck(
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
   const current = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
-  const found = healthCheckOf(requested, port, healthTiming, current, readAppAddress(spec.Name, labelsOf(spec))?.domains[0])
+  const found = healthCheckOf(
+    requested,
+    port,
+    healthTiming,
+    current,
+    readAppAddress(spec.Name, labelsOf(spec))?.domains[0],
+  )
   const isUsable = requested !== undefined || found === current || (hasShell && !hasCheck)
   return withContainer(spec, { Healthcheck: isUsable ? (found ?? undefined) : undefined })
 }

@@ -79,7 +79,11 @@ interface Sample {
   /** A key of `toolchains`. */
   readonly toolchain?: string
   /** A second commit, with the text it serves and the output of a build step that must be cached. */
-  readonly next?: { readonly files: Sample['files']; readonly expectedText: string; readonly cachedStep: RegExp }
+  readonly next?: {
+    readonly files: Sample['files']
+    readonly expectedText: string
+    readonly cachedStep: RegExp
+  }
 }
 
 const json = JSON.stringify
@@ -394,7 +398,11 @@ words = { path = "../words" }
     toolchain: 'deno',
     files: { 'deno.json': json({ imports: { hono: 'npm:hono@4.9.9' } }), 'main.ts': hono('hello from Deno') },
     expectedText: 'hello from Deno, start 1',
-    next: { files: { 'main.ts': hono('again') }, expectedText: 'again, start 2', cachedStep: /Download.*hono/ },
+    next: {
+      files: { 'main.ts': hono('again') },
+      expectedText: 'again, start 2',
+      cachedStep: /Download.*hono/,
+    },
   },
 }
 

@@ -106,14 +106,17 @@ export function withVolumes(
   const constraints = (next.TaskTemplate.Placement?.Constraints ?? []).filter(
     (each) => pinned === '' || each !== hostnameConstraint(pinned),
   )
-  const hasNodeConstraint = constraints.some((each) => !isVersionConstraint(each) && /node\.(?:hostname|id|labels)/.test(each))
+  const hasNodeConstraint = constraints.some(
+    (each) => !isVersionConstraint(each) && /node\.(?:hostname|id|labels)/.test(each),
+  )
   return {
     ...next,
     TaskTemplate: {
       ...next.TaskTemplate,
       Placement: {
         ...next.TaskTemplate.Placement,
-        Constraints: pinnedTo === '' || hasNodeConstraint ? constraints : [...constraints, hostnameConstraint(pinnedTo)],
+        Constraints:
+          pinnedTo === '' || hasNodeConstraint ? constraints : [...constraints, hostnameConstraint(pinnedTo)],
       },
     },
   }

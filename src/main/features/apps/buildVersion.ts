@@ -9,7 +9,13 @@ import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
 import { detectImageCapabilities, type ImageCapabilities } from './imageCapabilities.ts'
 import { prepareBuildContext } from './inspectSource.ts'
 import type { DeployPlan } from './planDeploy.ts'
-import { checkRegistry, pushToRegistry, describeDistribution, distributeOverSsh, type DistributionResult } from './distributeImage.ts'
+import {
+  checkRegistry,
+  pushToRegistry,
+  describeDistribution,
+  distributeOverSsh,
+  type DistributionResult,
+} from './distributeImage.ts'
 import type { AppTools } from './tools.ts'
 
 export interface BuiltVersion {
@@ -75,20 +81,33 @@ export async function buildVersion(
     )
   const builderHost = registry === '' ? await tools.nodeHost(builder.id, signal) : null
   if (builderHost !== null && builderHost.listen === undefined)
-    throw new AppError('ssh.forwardRefused', `Cannot copy images to the nodes through ${builderHost.address}.`, {
-      hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
-    })
+    throw new AppError(
+      'ssh.forwardRefused',
+      `Cannot copy images to the nodes through ${builderHost.address}.`,
+      {
+        hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
+      },
+    )
   const build: Step = {
     title,
     async *run(_, stopSignal) {
       const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
       if (registry !== '') await checkRegistry(builderEngine, tag, registryAuth, stopSignal)
       yield* streamOutput((log) => {
-        const baseOptions = { context, dockerfile: 'Dockerfile', target, args: buildArgs, image: tag, secrets }
+        const baseOptions = {
+          context,
+          dockerfile: 'Dockerfile',
+          target,
+          args: buildArgs,
+          image: tag,
+          secrets,
+        }
         const buildOptions = { ...baseOptions, node: builder.hostname }
-        return buildDockerfile(builderEngine, dockerfile, buildOptions, tools.logins, log, stopSignal).catch((error: unknown) => {
-          throw withMissingArgHint(error, runtimeOnlyVariables)
-        })
+        return buildDockerfile(builderEngine, dockerfile, buildOptions, tools.logins, log, stopSignal).catch(
+          (error: unknown) => {
+            throw withMissingArgHint(error, runtimeOnlyVariables)
+          },
+        )
       })
       capabilities = await detectImageCapabilities(builderEngine, tag, stopSignal)
       return done
@@ -103,7 +122,10 @@ export async function buildVersion(
     },
   }
   const ship: Step = {
-    title: otherNodes.length === 0 ? 'Pin the image by digest' : `Copy the image to ${otherNodes.length + 1} nodes`,
+    title:
+      otherNodes.length === 0
+        ? 'Pin the image by digest'
+        : `Copy the image to ${otherNodes.length + 1} nodes`,
     async *run(stepTools, stopSignal) {
       const shipment = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
       shipped = yield* distributeOverSsh(shipment, tools, (each) => stepTools.engine(each), stopSignal)
@@ -121,7 +143,9 @@ export async function buildVersion(
 export function withMissingArgHint(error: unknown, names: readonly string[]): unknown {
   if (!(error instanceof AppError) || error.code !== 'build.failed') return error
   const errorText = `${error.message} ${error.hint}`
-  const name = names.find((each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(errorText))
+  const name = names.find(
+    (each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(errorText),
+  )
   return name === undefined
     ? error
     : AppError.fromData({

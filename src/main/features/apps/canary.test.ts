@@ -82,7 +82,10 @@ const uploads = { Type: 'volume', Source: 'uploads', Target: '/uploads' }
 
 it('keeps a mount that was added after the canary started', () => {
   const canary = createCanarySpec(withMounts(liveSpec, data), withMounts(liveSpec, data), record)
-  expect(mountsOf(promoteCanarySpec(withMounts(liveSpec, data, uploads), canary, 'shop'))).toEqual([data, uploads])
+  expect(mountsOf(promoteCanarySpec(withMounts(liveSpec, data, uploads), canary, 'shop'))).toEqual([
+    data,
+    uploads,
+  ])
 })
 
 it('drops a mount that the canary was deployed without', () => {
@@ -143,7 +146,12 @@ const appWith = (weights: { readonly present: number; readonly next: number }): 
   const running = { running: 3, desired: 3 }
   const [app] = appsOf(
     [
-      sampleService({ id: 'a', name: 'shop', labels: { ...appLabels, ...label(weights.present) }, ...running }),
+      sampleService({
+        id: 'a',
+        name: 'shop',
+        labels: { ...appLabels, ...label(weights.present) },
+        ...running,
+      }),
       sampleService({
         id: 'b',
         name: 'shop-next',
@@ -167,7 +175,10 @@ it("lists both services as one app, with the canary's traffic share", () => {
 })
 
 const later = (minutes: number): number => Date.parse(at) + minutes * 60_000
-const canaryState = (weights: Parameters<typeof appWith>[0], more: Partial<NonNullable<App['next']>> = {}) => {
+const canaryState = (
+  weights: Parameters<typeof appWith>[0],
+  more: Partial<NonNullable<App['next']>> = {},
+) => {
   const app = appWith(weights)
   const next = app.next === null ? null : { ...app.next, ...more }
   return { app: { ...app, next }, service: sampleService({}), readOnly: false }
@@ -206,13 +217,19 @@ it('a gradual rollout advances after ten minutes if all tasks are running', () =
   const grows = { grows: true }
   expect(getDueAction(canaryState({ present: 9, next: 1 }, grows), later(9), 0)).toBeNull()
   expect(getDueAction(canaryState({ present: 9, next: 1 }, grows), later(10), 0)).toEqual(request)
-  expect(getDueAction(canaryState({ present: 9, next: 1 }, { grows: true, running: 2 }), later(10), 0)).toBeNull()
+  expect(
+    getDueAction(canaryState({ present: 9, next: 1 }, { grows: true, running: 2 }), later(10), 0),
+  ).toBeNull()
   expect(getDueAction(canaryState({ present: 9, next: 1 }), later(10), 0)).toBeNull()
 })
 
 it('returns all requests to the old version if a canary task exits or error lines double', () => {
   const shared = canaryState({ present: 9, next: 1 })
-  const rollbackReason = (errors: number | null, tasks: readonly Task[] = [], health: ServiceHealth = 'running') => {
+  const rollbackReason = (
+    errors: number | null,
+    tasks: readonly Task[] = [],
+    health: ServiceHealth = 'running',
+  ) => {
     const due = getDueAction({ ...shared, next: { health, tasks } }, 0, errors)
     return due?.kind === 'app.share' && due.percent === 0 ? due.why : due
   }
@@ -230,6 +247,9 @@ it('returns all requests to the old version if a canary task exits or error line
 it('restores requests to an app whose canary was removed manually', () => {
   const app = { ...appWith({ present: 0, next: 1 }), next: null }
   const service = sampleService({ labels: { [weightKey('shop')]: '0' } })
-  expect(getDueAction({ app, service, readOnly: false }, 0, null)).toEqual({ kind: 'app.settings', app: 'shop' })
+  expect(getDueAction({ app, service, readOnly: false }, 0, null)).toEqual({
+    kind: 'app.settings',
+    app: 'shop',
+  })
   expect(getDueAction({ app, service, readOnly: true }, 0, null)).toBeNull()
 })

@@ -241,7 +241,11 @@ async function applySplit(
       { apply: ({ Spec: spec }) => withWeight(spec, app, weights.present) },
       signal,
     )
-  const steps = isUnchanged ? [updateCanary] : percent === 0 ? [updateLive, updateCanary] : [updateCanary, updateLive]
+  const steps = isUnchanged
+    ? [updateCanary]
+    : percent === 0
+      ? [updateLive, updateCanary]
+      : [updateCanary, updateLive]
   for (const step of steps) await step()
   return changed
 }
@@ -284,7 +288,12 @@ export async function finishCanary(
   const send = (title: string, percent: 0 | 100): Step => ({
     title,
     async *run(stepTools, stopSignal) {
-      const { since } = await applySplit(await stepTools.engine(stopSignal), app, fixedSplit(percent), stopSignal)
+      const { since } = await applySplit(
+        await stepTools.engine(stopSignal),
+        app,
+        fixedSplit(percent),
+        stopSignal,
+      )
       yield { detail: 'Waiting for Traefik to apply the change' }
       await pause(Math.max(0, Date.parse(since) + TRAEFIK_REFRESH_MS - Date.now()), stopSignal)
       return stopSignal.aborted ? { state: 'stopped' } : { state: 'done', detail: 'Applied by Traefik' }

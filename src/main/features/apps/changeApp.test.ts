@@ -23,7 +23,10 @@ it('changing a variable that the last build used requires a rebuild', async () =
   fake = await fakeEngine(({ method }) =>
     method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec: spec } } : { body: {} },
   )
-  const tools = toolsWith({ clusterState: async () => emptyClusterState({ state: 'idle' }), nodeMetrics: () => [] })
+  const tools = toolsWith({
+    clusterState: async () => emptyClusterState({ state: 'idle' }),
+    nodeMetrics: () => [],
+  })
   const { signal } = new AbortController()
   const env = { API_URL: 'https://new.example', GREETING: 'good day' }
   const action = { kind: 'app.settings', app: 'shop', env } as const

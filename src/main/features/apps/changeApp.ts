@@ -54,7 +54,11 @@ const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
 })
 
 /** Changed variables that the last build used. The app serves the old values until it is rebuilt. */
-function findStaleBuildVariables({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord, spec: RawSpec): string[] {
+function findStaleBuildVariables(
+  { env }: ChangeApp,
+  { type, buildVariables = [] }: AppRecord,
+  spec: RawSpec,
+): string[] {
   if (env === undefined) return []
   const before = variablesOf(spec)
   return [...new Set([...Object.keys(before), ...Object.keys(env)])].filter(
@@ -75,9 +79,12 @@ export async function planSettingsChange(
   const { app } = action
   const state = await tools.clusterState(signal)
   const isCanaryRunning = hasCanary(state, app)
-  if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined)) throw canaryConflictError(app)
+  if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined))
+    throw canaryConflictError(app)
   const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, figures: tools.nodeMetrics() }
-  const fallbackHostname = action.volumes?.length ? chooseBuilder(state.nodes.values(), choice).node.hostname : ''
+  const fallbackHostname = action.volumes?.length
+    ? chooseBuilder(state.nodes.values(), choice).node.hostname
+    : ''
   const resources = await resolveAppResources(engine, state, action, tools, fallbackHostname, signal)
   const login = await toHtpasswdEntry(action.address, hashPassword)
   const apply = (spec: RawSpec): RawSpec => {
@@ -87,13 +94,17 @@ export async function planSettingsChange(
         field: 'autoDeploy',
         hint: 'Review each change, then deploy it manually.',
       })
-    const unbuilt = [...new Set([...(currentRecord.unbuilt ?? []), ...findStaleBuildVariables(action, currentRecord, spec)])]
+    const unbuilt = [
+      ...new Set([...(currentRecord.unbuilt ?? []), ...findStaleBuildVariables(action, currentRecord, spec)]),
+    ]
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
     // The build already determined whether the image supports a generated health check.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
-    const checked = affectsHealthCheck ? withHealthCheck(next, record, capabilities, resources.healthTiming) : next
+    const checked = affectsHealthCheck
+      ? withHealthCheck(next, record, capabilities, resources.healthTiming)
+      : next
     const labels = labelsOf(checked)
     const withCertificateRetry = action.asksCertificates
       ? { ...checked, Labels: { ...labels, ...certificateRetryLabel(app, labels) } }

@@ -50,7 +50,8 @@ function siteOf(app: App, domain: string | undefined, { services, nodes, tasks }
   const runningTasksOf = (id: string | undefined) =>
     [...tasks.values()].filter(({ serviceId, phase }) => serviceId === id && phase === 'running')
   const traefikNodeIds = new Set(runningTasksOf(traefik?.id).map(({ nodeId }) => nodeId))
-  const usesRoutingMesh = traefik?.ports.some(({ mode }) => mode === 'ingress') === true && traefikNodeIds.size > 0
+  const usesRoutingMesh =
+    traefik?.ports.some(({ mode }) => mode === 'ingress') === true && traefikNodeIds.size > 0
   return {
     app: app.name,
     port: Number(service?.labels[portKey(app.name)] ?? app.port),
@@ -62,7 +63,9 @@ function siteOf(app: App, domain: string | undefined, { services, nodes, tasks }
         ? null
         : {
             name: traefik.name,
-            nodes: all.filter(({ id, state }) => (usesRoutingMesh ? state === 'ready' : traefikNodeIds.has(id))),
+            nodes: all.filter(({ id, state }) =>
+              usesRoutingMesh ? state === 'ready' : traefikNodeIds.has(id),
+            ),
             staging: readProxySettings(traefik.labels)?.staging ?? false,
             isTooOld: all.some(
               ({ id, engineVersion }) => traefikNodeIds.has(id) && isTooOldFor(engineVersion, traefik.image),
@@ -98,7 +101,8 @@ async function collectDiagnostics(
     if (!task?.nodeId || !task.containerId) return null
     return readListeners(await tools.host(task.nodeId, signal), task.containerId, signal)
   }
-  if (probe.kind === 'refused' && proxy === null) return { ...noDiagnostics, listeners: await tryOrNull(listeners) }
+  if (probe.kind === 'refused' && proxy === null)
+    return { ...noDiagnostics, listeners: await tryOrNull(listeners) }
   if (probe.kind !== 'answer' || proxy === null) return noDiagnostics
   const { code, certificate, isPlain404, address } = probe
   const [traefikNode] = proxy.nodes

@@ -81,7 +81,9 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const start = 'CMD ["sh", "-c", "echo no such database >&2; exit 3"]'
     repository.commit('ends', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${start}\n` })
     const done = await deploy()
-    expect(done.error, formatOperation(done)).toMatchObject({ hint: expect.stringContaining('no such database') })
+    expect(done.error, formatOperation(done)).toMatchObject({
+      hint: expect.stringContaining('no such database'),
+    })
   })
 
   it('queues concurrent deploys', async () => {

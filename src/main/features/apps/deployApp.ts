@@ -1,6 +1,11 @@
 // Deploys an app: builds it on one node, distributes the image, and creates or updates its service.
 import { hash } from 'bcryptjs'
-import { readDeployClaim, claimLabel, readAppRecord, type DeployClaim } from '../../../shared/apps/appRecord.ts'
+import {
+  readDeployClaim,
+  claimLabel,
+  readAppRecord,
+  type DeployClaim,
+} from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
@@ -68,7 +73,9 @@ export async function deployApp(
     title: `Run ${command}`,
     async *run(stepTools, stopSignal) {
       const stepEngine = await stepTools.engine(stopSignal)
-      const spec = buildSpec(existing === undefined ? null : (await readService(stepEngine, existing.id, stopSignal)).Spec)
+      const spec = buildSpec(
+        existing === undefined ? null : (await readService(stepEngine, existing.id, stopSignal)).Spec,
+      )
       const name = `${app}-before-${commit.slice(0, 7)}`
       const job = { name, command, template: spec.TaskTemplate, registryAuth }
       yield* streamOutput((log) => runPreDeployJob((each) => stepTools.engine(each), job, log, stopSignal))
@@ -135,13 +142,18 @@ export async function deployApp(
     async *run(stepTools, stopSignal) {
       yield { detail: '' }
       const stepEngine = await stepTools.engine(stopSignal)
-      const services = await Promise.all([app, canaryName(app)].map((name) => findService(stepEngine, name, stopSignal)))
+      const services = await Promise.all(
+        [app, canaryName(app)].map((name) => findService(stepEngine, name, stopSignal)),
+      )
       const kept = getRetainedVersions(
         app,
         services.filter((each) => each !== null),
       )
       const failedHosts = await pruneVersions(stepEngine, tools, { app, kept }, stopSignal)
-      return { state: 'done', detail: failedHosts.length === 0 ? 'Done' : `Could not clean up ${formatList(failedHosts)}` }
+      return {
+        state: 'done',
+        detail: failedHosts.length === 0 ? 'Done' : `Could not clean up ${formatList(failedHosts)}`,
+      }
     },
   }
   return {

@@ -21,9 +21,18 @@ const certificate = {
   validTo: new Date('2027-01-31T10:00:00Z'),
   fingerprint: 'AA',
 }
-const response = { kind: 'answer', address: node1.address, code: 200, isPlain404: false, certificate } as const
-const diagnose = (probe: ProbeResult, diagnostics: Partial<Diagnostics> = {}, overrides: Partial<Site> = {}) =>
-  diagnoseSite(probe, { ...site, ...overrides }, { ...noDiagnostics, ...diagnostics }, now)
+const response = {
+  kind: 'answer',
+  address: node1.address,
+  code: 200,
+  isPlain404: false,
+  certificate,
+} as const
+const diagnose = (
+  probe: ProbeResult,
+  diagnostics: Partial<Diagnostics> = {},
+  overrides: Partial<Site> = {},
+) => diagnoseSite(probe, { ...site, ...overrides }, { ...noDiagnostics, ...diagnostics }, now)
 const record = 'shop.example.com A 203.0.113.11'
 
 test('reports a working site with its certificate and renewal date', () => {
@@ -43,14 +52,21 @@ test('reports a working site with its certificate and renewal date', () => {
 
 test('diagnoses missing and wrong DNS records, and accepts a load balancer', () => {
   expect(diagnose({ kind: 'noRecord' })).toMatchObject({ text: 'No DNS record', record })
-  expect(diagnose({ kind: 'dns' })).toMatchObject({ status: 'warn', text: 'DNS is unavailable', record: null })
+  expect(diagnose({ kind: 'dns' })).toMatchObject({
+    status: 'warn',
+    text: 'DNS is unavailable',
+    record: null,
+  })
   expect(diagnose({ kind: 'refused', address: node2.address })).toMatchObject({
     text: 'DNS points to node2',
     hint: 'shop.example.com points to 203.0.113.12; traefik runs on node1.',
     record,
   })
   const elsewhere = { ...response, address: '198.51.100.7' }
-  expect(diagnose(elsewhere, { matchesOurCertificate: false })).toMatchObject({ text: 'DNS points elsewhere', record })
+  expect(diagnose(elsewhere, { matchesOurCertificate: false })).toMatchObject({
+    text: 'DNS points elsewhere',
+    record,
+  })
   expect(diagnose(elsewhere, { matchesOurCertificate: true })).toMatchObject({ status: 'ok' })
   const privateNode = { ...node1, address: '10.0.0.11' }
   expect(

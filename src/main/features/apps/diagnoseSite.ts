@@ -50,7 +50,12 @@ const DAY_MS = 24 * 60 * 60_000
 /** Traefik's default for 90-day certificates. */
 const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
 
-export function diagnoseSite(probe: ProbeResult, site: Site, diagnostics: Diagnostics, now: number): SiteCheck {
+export function diagnoseSite(
+  probe: ProbeResult,
+  site: Site,
+  diagnostics: Diagnostics,
+  now: number,
+): SiteCheck {
   const { url, proxy, nodes } = site
   const { hostname } = url
   const result = (
@@ -100,7 +105,8 @@ export function diagnoseSite(probe: ProbeResult, site: Site, diagnostics: Diagno
     if (isElsewhere) return elsewhere()
     if (proxy === null && !site.isRunning)
       return result('warn', 'No running tasks', `This address responds once ${site.app} has a running task.`)
-    if (proxy === null && probe.kind === 'refused') return result('bad', ...explainRefusal(site, diagnostics, destination))
+    if (proxy === null && probe.kind === 'refused')
+      return result('bad', ...explainRefusal(site, diagnostics, destination))
     if (probe.kind === 'refused')
       return result(
         'bad',
@@ -117,14 +123,18 @@ export function diagnoseSite(probe: ProbeResult, site: Site, diagnostics: Diagno
   const { code, certificate: servedCertificate, isPlain404 } = probe
   // Behind a router or load balancer the address differs, so the certificate identifies the swarm.
   const isOtherServer =
-    isElsewhere && (diagnostics.matchesOurCertificate === false || (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false))
+    isElsewhere &&
+    (diagnostics.matchesOurCertificate === false ||
+      (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false))
   if (isOtherServer) return elsewhere()
   const certificate =
     servedCertificate === null || isDefault(servedCertificate)
       ? null
       : {
           issuer: servedCertificate.issuer || 'an unknown authority',
-          staging: /staging/i.test(servedCertificate.issuer) || (proxy?.staging === true && !servedCertificate.trusted),
+          staging:
+            /staging/i.test(servedCertificate.issuer) ||
+            (proxy?.staging === true && !servedCertificate.trusted),
           validTo: servedCertificate.validTo.toISOString(),
           renewsAt: new Date(servedCertificate.validTo.getTime() - RENEW_BEFORE_EXPIRY_MS).toISOString(),
         }
@@ -191,7 +201,11 @@ function explainRefusal(site: Site, { listeners }: Diagnostics, node: string): R
 }
 
 /** @param symptom the observed failure, such as "Traefik returned 502" */
-function explainNoResponse({ app, port }: Site, listeners: readonly Listener[] | null, symptom: string): Reason {
+function explainNoResponse(
+  { app, port }: Site,
+  listeners: readonly Listener[] | null,
+  symptom: string,
+): Reason {
   const text = `${app} is not responding on port ${port}`
   if (listeners === null)
     return [text, `${symptom}. Check that the app listens on that port on all addresses (0.0.0.0).`]
@@ -203,7 +217,10 @@ function explainNoResponse({ app, port }: Site, listeners: readonly Listener[] |
       'It listens only on 127.0.0.1, which is unreachable from outside the container. Have it listen on 0.0.0.0.',
     ]
   if (listener?.address !== undefined)
-    return [text, `It listens only on ${listener.address}, its address on one network. Have it listen on 0.0.0.0.`]
+    return [
+      text,
+      `It listens only on ${listener.address}, its address on one network. Have it listen on 0.0.0.0.`,
+    ]
   if (listener !== undefined) return [text, `It listens on that port, but ${symptom}. Check its logs.`]
   const others = formatList(listeners.map((each) => String(each.port)))
   return [text, `It listens on port ${others}. Change the app’s port, or have it listen on $PORT.`]

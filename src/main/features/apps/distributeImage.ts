@@ -137,7 +137,12 @@ async function pullOnNodes(
     try {
       const host = await tools.nodeHost(node.id, deadline)
       await withRegistryTunnel(registry, host, log, deadline, async () =>
-        pullImage(await host.engine(deadline), image, async () => encodeRegistryAuth(credentialsOf(registry)), deadline),
+        pullImage(
+          await host.engine(deadline),
+          image,
+          async () => encodeRegistryAuth(credentialsOf(registry)),
+          deadline,
+        ),
       )
       await setImageLabel(manager, node, label, true, signal)
       nodeIds.add(node.id)

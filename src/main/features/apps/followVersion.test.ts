@@ -20,7 +20,10 @@ const version = { image: 'shop@sha256:2', commit: 'b09e3d4a7f15', at, subject: '
 const source = { url: 'https://git.example/shop', ref: '', path: '' }
 const live = {
   Name: 'shop',
-  Labels: { 'traefik.enable': 'true', ...toAppRecordLabel({ source, type: 'nodejs', port: 8080, versions: [] }) },
+  Labels: {
+    'traefik.enable': 'true',
+    ...toAppRecordLabel({ source, type: 'nodejs', port: 8080, versions: [] }),
+  },
   TaskTemplate: { ContainerSpec: { Image: 'shop@sha256:1' } },
   Mode: { Replicated: { Replicas: 1 } },
 }

@@ -59,9 +59,13 @@ export async function* followVersion(
     yield { detail: reason, log: lastLines }
     const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
     const error = /unhealthy container/.test(reason)
-      ? new AppError('engine.failed', `${service.name} fails its health check: ${describeFailedCheck(check)}.`, {
-          hint: `Fix the app, or change the health check in its settings. ${output}`.trimEnd(),
-        })
+      ? new AppError(
+          'engine.failed',
+          `${service.name} fails its health check: ${describeFailedCheck(check)}.`,
+          {
+            hint: `Fix the app, or change the health check in its settings. ${output}`.trimEnd(),
+          },
+        )
       : new AppError('engine.failed', `${service.name}: ${reason}.`, output === '' ? {} : { hint: output })
     return { state: 'failed', finding, error }
   } finally {

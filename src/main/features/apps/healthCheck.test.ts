@@ -84,5 +84,7 @@ it('supports path and command checks, and keeps an existing custom check', () =>
   expect(healthCheckOf('', 3000, timing)).toEqual({ Test: ['NONE'] })
   const own = { Test: ['CMD', '/check'] }
   expect(healthCheckOf(undefined, 3000, timing, own)).toBe(own)
-  expect(healthCheckOf(undefined, 3000, timing, healthCheckOf(undefined, 80, timing))?.Test[1]).toContain(':0BB8')
+  expect(healthCheckOf(undefined, 3000, timing, healthCheckOf(undefined, 80, timing))?.Test[1]).toContain(
+    ':0BB8',
+  )
 })

@@ -18,7 +18,11 @@ const inspectResponse = z.looseObject({
 })
 
 /** Inspects a temporary container that is never started. */
-export async function detectImageCapabilities(engine: Engine, image: string, signal: AbortSignal): Promise<ImageCapabilities> {
+export async function detectImageCapabilities(
+  engine: Engine,
+  image: string,
+  signal: AbortSignal,
+): Promise<ImageCapabilities> {
   const about = `image ${image}`
   const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about } as const
   const { Config: config } = inspectResponse.parse(await engineRequest(engine, inspectRequest, signal))
@@ -26,7 +30,11 @@ export async function detectImageCapabilities(engine: Engine, image: string, sig
   const createRequest = { method: 'POST', path: '/containers/create', body, about } as const
   const { Id: id } = createResponse.parse(await engineRequest(engine, createRequest, signal))
   try {
-    const hasShell = await pathExists({ name: image, node: '', id, isRunning: false, engine }, '/bin/sh', signal)
+    const hasShell = await pathExists(
+      { name: image, node: '', id, isRunning: false, engine },
+      '/bin/sh',
+      signal,
+    )
     return { hasShell, hasCheck: Boolean(config?.Healthcheck) }
   } finally {
     const removal = { method: 'DELETE', path: `/containers/${id}`, query: { v: 1 }, about } as const

@@ -115,7 +115,15 @@ export function createAppsFeature(
     log,
   })
   lateWatch.set(watch)
-  const real = appsHandlers({ clusters, nodeLinks, contexts, git, store: appStore, watch, secrets: store.secrets })
+  const real = appsHandlers({
+    clusters,
+    nodeLinks,
+    contexts,
+    git,
+    store: appStore,
+    watch,
+    secrets: store.secrets,
+  })
   const demo = demoApps(real.list, (id) =>
     [...(clusters.snapshot(id)?.nodes.values() ?? [])].map(({ address }) => address),
   )
@@ -173,7 +181,13 @@ export function createAppsFeature(
           const engine = (signal: AbortSignal) => clusters.engine(id, signal)
           const host = (node: string, signal: AbortSignal) => nodeLinks.hostUnlessRefused(id, node, signal)
           const deadline = AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)
-          return checkSite(app, domain, await clusters.get(id).feed.synced(deadline), { engine, host }, deadline)
+          return checkSite(
+            app,
+            domain,
+            await clusters.get(id).feed.synced(deadline),
+            { engine, host },
+            deadline,
+          )
         },
         run,
       })
@@ -183,17 +197,26 @@ export function createAppsFeature(
       }
       const stops = [
         watch.start(holdsLease),
-        forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) => certificates.check(app)),
-        forEachPeriodically({ holdsLease, log, intervalMs: 3 * 60_000, all: connectionsWithApps }, (connection, signal) => {
-          const engine = (requestSignal: AbortSignal) => clusters.engine(connection.id, requestSignal)
-          const { readOnly } = connection
-          return syncImages({ readOnly, tools: previewTools(connection), engine }, log, signal)
-        }),
+        forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) =>
+          certificates.check(app),
+        ),
+        forEachPeriodically(
+          { holdsLease, log, intervalMs: 3 * 60_000, all: connectionsWithApps },
+          (connection, signal) => {
+            const engine = (requestSignal: AbortSignal) => clusters.engine(connection.id, requestSignal)
+            const { readOnly } = connection
+            return syncImages({ readOnly, tools: previewTools(connection), engine }, log, signal)
+          },
+        ),
         monitorCanaries(
           {
             apps: connectedApps,
             errors: (id, service) =>
-              countErrorLines((signal) => clusters.engine(id, signal), service, AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)),
+              countErrorLines(
+                (signal) => clusters.engine(id, signal),
+                service,
+                AbortSignal.timeout(BACKGROUND_TIMEOUT_MS),
+              ),
             run,
             log,
           },

@@ -34,7 +34,11 @@ export const inspectSource = (
 ): Promise<InspectedSource> =>
   withClone({ ...source, whole: true }, git, signal, async (folder, root, _git, index) => {
     const read = async (from: string, kept: readonly string[]): Promise<BuildContext> => {
-      const whole = await contextFromFolder(from, signal, { dockerfile: 'Dockerfile', alwaysInclude: kept, index })
+      const whole = await contextFromFolder(from, signal, {
+        dockerfile: 'Dockerfile',
+        alwaysInclude: kept,
+        index,
+      })
       const entries = whole.entries.filter(({ path }) => path !== '.git' && !path.startsWith('.git/'))
       return loadIntoMemory({ ...whole, entries })
     }
@@ -64,7 +68,9 @@ export function folderOf(context: BuildContext): AppFolder {
     paths: new Set(entries.filter(({ content }) => content.kind === 'file').map(({ path }) => path)),
     read: (path) => readContextFile(context, path),
   }
-  return appPath === undefined ? whole : { ...subfolderOf(whole, appPath), workspace: { ...whole, place: appPath } }
+  return appPath === undefined
+    ? whole
+    : { ...subfolderOf(whole, appPath), workspace: { ...whole, place: appPath } }
 }
 
 /** Includes the rest of the workspace only if the Dockerfile refers to the app's path within it. */

@@ -26,7 +26,11 @@ export async function readLogTail(
 }
 
 /** Returns the last lines of the most recently failed task, or none if no task failed. */
-export async function readFailedTaskLog(engine: Engine, service: string, signal: AbortSignal): Promise<string[]> {
+export async function readFailedTaskLog(
+  engine: Engine,
+  service: string,
+  signal: AbortSignal,
+): Promise<string[]> {
   const names = { service: () => undefined, nodeName: () => undefined }
   const tasks = await readTasks(engine, { service: [service] }, names, signal)
   const [newest] = tasks

@@ -58,7 +58,10 @@ export function forEachPeriodically<T>(
 }
 
 /** Returns a function that stops monitoring. */
-export function monitorCanaries({ apps, errors, run, log }: CanaryMonitorDeps, holdsLease: () => boolean): () => void {
+export function monitorCanaries(
+  { apps, errors, run, log }: CanaryMonitorDeps,
+  holdsLease: () => boolean,
+): () => void {
   const startedAt = new Map<string, number>()
   const check = async (watched: WatchedApp): Promise<void> => {
     const { connectionId, app } = watched
@@ -98,7 +101,8 @@ export function getDueAction(
   if (why !== null) return { kind: 'app.share', app: name, percent: 0, grows: false, why }
   if (next.running === 0 || next.running < next.desired) return null
   const sinceMs = now - Date.parse(next.since)
-  if (next.percent === 100) return sinceMs < PROMOTE_AFTER_MS ? null : { kind: 'app.settle', app: name, keep: 'next' }
+  if (next.percent === 100)
+    return sinceMs < PROMOTE_AFTER_MS ? null : { kind: 'app.settle', app: name, keep: 'next' }
   return next.grows && sinceMs >= SHARE_STEP_MS
     ? { kind: 'app.share', app: name, percent: nextShare(next.percent), grows: true, why: '' }
     : null

@@ -129,7 +129,8 @@ export async function planDeploy(
   const folder = existing === undefined ? folderOf(tools.context(input.context)) : null
   const data = folder === null ? null : await detectAppData(folder, input)
   const defaultVolumes = volumesFor(app, data?.paths ?? [])
-  const { volumes = defaultVolumes, replicas = defaultReplicas([...state.nodes.values()], volumes, data) } = input
+  const { volumes = defaultVolumes, replicas = defaultReplicas([...state.nodes.values()], volumes, data) } =
+    input
   const fallbackDomain = input.publishedPort === undefined ? defaultDomain(app, services) : ''
   const domain = input.address === undefined ? (input.domain ?? fallbackDomain) : ''
   const action = {
@@ -156,7 +157,10 @@ export async function planDeploy(
   return {
     action,
     existing,
-    target: input.target ?? currentRecord?.target ?? (existing === undefined ? defaultStage(findStages(dockerfile)) : ''),
+    target:
+      input.target ??
+      currentRecord?.target ??
+      (existing === undefined ? defaultStage(findStages(dockerfile)) : ''),
     env,
     buildArgs: Object.fromEntries(Object.entries(env).filter(([name]) => args.includes(name))),
     data,

@@ -33,7 +33,11 @@ export interface PreDeployJob {
 }
 
 /** Drops network aliases so that the job never receives the app's traffic. */
-export function jobSpec({ name, command, template: taskTemplate }: PreDeployJob): Readonly<Record<string, unknown>> {
+export function jobSpec({
+  name,
+  command,
+  template: taskTemplate,
+}: PreDeployJob): Readonly<Record<string, unknown>> {
   const {
     ContainerSpec: container,
     Networks: networks,

@@ -137,7 +137,9 @@ test("a new app defaults to a subdomain of Traefik's base domain", async () => {
       ({ text }) => text,
     )
   expect(await consequenceTexts({})).toContain('Traefik routes returns.apps.lab to it.')
-  expect(await consequenceTexts({ domain: '' })).toContain('The app is reachable on every node at a published port.')
+  expect(await consequenceTexts({ domain: '' })).toContain(
+    'The app is reachable on every node at a published port.',
+  )
 })
 
 test("an app can join only the swarm's overlay networks", async () => {
@@ -149,7 +151,8 @@ test("an app can join only the swarm's overlay networks", async () => {
   ]
   fake = await fakeEngine(({ path }) => (path === '/networks' ? { body } : undefined))
   const { engine } = fake
-  const previewWithNetworks = (...networks: string[]) => preview({ address: { domains: [] }, networks }, engine)
+  const previewWithNetworks = (...networks: string[]) =>
+    preview({ address: { domains: [] }, networks }, engine)
   const { consequences, commands } = await previewWithNetworks('shop_backend')
   expect(consequences.map(({ text }) => text)).toContain('returns joins shop_backend.')
   expect(commands?.at(-1)).toContain('--network shop_backend')

@@ -28,7 +28,8 @@ export async function previewDeploy(
   const plan = await planDeploy(engine, input, tools, signal)
   const { files, bytes } = await prepareBuildContext(tools.context(input.context), plan.action.dockerfile)
   const { action, existing, builder, otherNodes, registry, resources, target, buildArgs, data } = plan
-  const store = registry === '' ? findRegistryStore((await tools.clusterState(signal)).services.values()) : undefined
+  const store =
+    registry === '' ? findRegistryStore((await tools.clusterState(signal)).services.values()) : undefined
   const pushBlocker = store === undefined ? null : findPushBlocker(store, builder.node)
   const argNames = Object.keys(buildArgs)
   const unreached = tools.unreachableNodes()
@@ -38,7 +39,11 @@ export async function previewDeploy(
   const record = readAppRecord(existing?.labels ?? {})
   const command = action.before ?? record?.before ?? ''
   const stored = plan.storedSecrets
-  const { missing } = resolveBuildSecrets({ dockerfile: action.dockerfile, given: action.buildSecrets, stored })
+  const { missing } = resolveBuildSecrets({
+    dockerfile: action.dockerfile,
+    given: action.buildSecrets,
+    stored,
+  })
   const pinnedTo = resources.volumes?.pinnedTo ?? record?.pinnedTo ?? ''
   const domains = action.address?.domains ?? (action.domain ? [action.domain] : [])
   const hasAddress = (action.address ?? action.domain) !== undefined
@@ -108,7 +113,9 @@ export async function previewDeploy(
                 ? 'No credentials are saved for this registry, so the push is anonymous.'
                 : 'The saved credentials are used. Nodes that join later can also pull the image.',
             ),
-      ...(pushBlocker === null ? [] : [consequence('warn', pushBlocker, 'This version is not pushed there.')]),
+      ...(pushBlocker === null
+        ? []
+        : [consequence('warn', pushBlocker, 'This version is not pushed there.')]),
       ...(registry === '' && unreachableHosts.length > 0
         ? [
             consequence(
@@ -153,13 +160,18 @@ export async function previewDeploy(
                   'The data is lost whenever a task is replaced. Add a volume for the data folder.',
                 ),
           ]),
-      ...describeJoinedNetworks(app, resources.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? []),
+      ...describeJoinedNetworks(
+        app,
+        resources.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? [],
+      ),
       ...(pinnedTo === '' ? [] : [pinnedWarning(app, pinnedTo)]),
       domains.length > 0
         ? consequence(
             'ok',
             `Traefik routes ${formatList(domains)} to it.`,
-            resources.proxy?.certificates ? 'It gets a certificate once the domain points to this swarm.' : '',
+            resources.proxy?.certificates
+              ? 'It gets a certificate once the domain points to this swarm.'
+              : '',
           )
         : consequence(
             'idle',
@@ -192,13 +204,24 @@ export async function previewDeploy(
 }
 
 /** Variables are passed by name and read from the shell, which keeps their values off the command line. */
-function toEquivalentCommands({ action, image, registry, resources, target, buildArgs }: DeployPlan): string[] {
+function toEquivalentCommands({
+  action,
+  image,
+  registry,
+  resources,
+  target,
+  buildArgs,
+}: DeployPlan): string[] {
   const { app, source, replicas = 1, memoryLimit = 0, env = {}, secrets = [], volumes = [], port } = action
   const published = action.publishedPort === undefined ? '' : `${action.publishedPort}:`
-  const networks = [resources.proxy?.network ?? '', ...(resources.networks?.wanted ?? []).map(({ name }) => name)]
+  const networks = [
+    resources.proxy?.network ?? '',
+    ...(resources.networks?.wanted ?? []).map(({ name }) => name),
+  ]
   const { domains = [] } = action.address ?? {}
   const address = { ...noAddress, ...action.address, domains }
-  const labels = resources.proxy === null ? {} : routeLabels(app, { address, login: '', port }, resources.proxy)
+  const labels =
+    resources.proxy === null ? {} : routeLabels(app, { address, login: '', port }, resources.proxy)
   const repeatOption = (option: string, values: readonly string[]): string[] =>
     values.flatMap((value) => [option, value])
   return [

@@ -10,7 +10,8 @@ const loopback = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
 /** @param status null closes the port again */
 async function startSite(status: number | null, body = ''): Promise<string> {
   const server = createServer((request, response) => {
-    const isExpected = request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
+    const isExpected =
+      request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
     response.writeHead(isExpected ? (status ?? 500) : 400)
     response.end(body)
   }).listen(0, '127.0.0.1')
@@ -24,13 +25,19 @@ async function startSite(status: number | null, body = ''): Promise<string> {
 
 test("requests the domain at its resolved address and recognizes Traefik's 404", async () => {
   const response = { kind: 'answer', address: '127.0.0.1', certificate: null }
-  expect(await probeSite(await startSite(200), loopback, signal)).toEqual({ ...response, code: 200, isPlain404: false })
+  expect(await probeSite(await startSite(200), loopback, signal)).toEqual({
+    ...response,
+    code: 200,
+    isPlain404: false,
+  })
   expect(await probeSite(await startSite(404, '404 page not found\n'), loopback, signal)).toEqual({
     ...response,
     code: 404,
     isPlain404: true,
   })
-  expect(await probeSite(await startSite(404, 'No such shop'), loopback, signal)).toMatchObject({ isPlain404: false })
+  expect(await probeSite(await startSite(404, 'No such shop'), loopback, signal)).toMatchObject({
+    isPlain404: false,
+  })
 })
 
 test('distinguishes a missing record, a DNS failure and a closed port', async () => {
@@ -41,5 +48,8 @@ test('distinguishes a missing record, a DNS failure and a closed port', async ()
     kind: 'noRecord',
   })
   expect(await probeSite('https://shop.example.com', failing('EAI_AGAIN'), signal)).toEqual({ kind: 'dns' })
-  expect(await probeSite(await startSite(null), loopback, signal)).toEqual({ kind: 'refused', address: '127.0.0.1' })
+  expect(await probeSite(await startSite(null), loopback, signal)).toEqual({
+    kind: 'refused',
+    address: '127.0.0.1',
+  })
 })

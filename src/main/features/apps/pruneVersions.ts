@@ -38,7 +38,10 @@ export function getRetainedVersions(app: string, services: readonly RawService[]
   return {
     images: new Set(all.map(toFamiliarName)),
     names: imageRepositoriesOf(app, all),
-    labels: new Set([...versions.map(({ commit }) => versionLabelKey(app, commit)), ...specs.flatMap(placementLabels)]),
+    labels: new Set([
+      ...versions.map(({ commit }) => versionLabelKey(app, commit)),
+      ...specs.flatMap(placementLabels),
+    ]),
   }
 }
 
@@ -47,7 +50,8 @@ export const imageRepositoriesOf = (app: string, references: readonly string[]):
   new Set([localImageName(app), ...references.map(repositoryOf)])
 /** Docker lists Docker Hub images without the registry prefix. */
 const toFamiliarName = (reference: string): string => reference.replace(/^docker\.io\/(?:library\/)?/, '')
-const repositoryOf = (reference: string): string => toFamiliarName(reference).replace(/(?::[^/@]+)?(?:@.*)?$/, '')
+const repositoryOf = (reference: string): string =>
+  toFamiliarName(reference).replace(/(?::[^/@]+)?(?:@.*)?$/, '')
 
 const images = z.array(
   z.looseObject({ RepoTags: z.array(z.string()).nullish(), RepoDigests: z.array(z.string()).nullish() }),
@@ -70,7 +74,9 @@ export async function pruneVersions(
       if (Object.keys(node.labels).some(isObsolete)) {
         const apply = ({ Spec: spec }: Parameters<Parameters<typeof changeNode>[2]>[0]) => ({
           ...spec,
-          Labels: Object.fromEntries(Object.entries(spec.Labels ?? {}).filter(([label]) => !isObsolete(label))),
+          Labels: Object.fromEntries(
+            Object.entries(spec.Labels ?? {}).filter(([label]) => !isObsolete(label)),
+          ),
         })
         await changeNode(engine, node.id, apply, signal)
       }
@@ -96,8 +102,11 @@ async function removeImages(engine: Engine, kept: RetainedVersions, signal: Abor
   for (const { RepoTags: tags, RepoDigests: digests } of images.parse(
     await engineRequest(engine, request, signal),
   )) {
-    const references = [...(tags ?? []), ...(digests ?? [])].filter((name) => kept.names.has(repositoryOf(name)))
-    if (references.some((name) => keptDigests.has(name.split('@')[1] ?? '') || kept.images.has(name))) continue
+    const references = [...(tags ?? []), ...(digests ?? [])].filter((name) =>
+      kept.names.has(repositoryOf(name)),
+    )
+    if (references.some((name) => keptDigests.has(name.split('@')[1] ?? '') || kept.images.has(name)))
+      continue
     for (const name of references) {
       // Force is needed because stopped containers still reference the image. Docker keeps it if one is running.
       const removal = {

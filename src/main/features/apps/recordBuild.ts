@@ -65,11 +65,17 @@ const MAX_INTERRUPTIONS = 3
  */
 export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string): boolean {
   const same = builds.filter((each) => commit.startsWith(each.commit))
-  return same[0]?.detail === INTERRUPTED_DETAIL && same.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
+  return (
+    same[0]?.detail === INTERRUPTED_DETAIL &&
+    same.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
+  )
 }
 
 /** Records deploys that were interrupted in the previous run. Their output is lost, but their steps are known. */
-export function recordInterruptedBuilds(unfinished: readonly Unfinished[], store: Pick<AppStore, 'builds' | 'addBuild'>): void {
+export function recordInterruptedBuilds(
+  unfinished: readonly Unfinished[],
+  store: Pick<AppStore, 'builds' | 'addBuild'>,
+): void {
   for (const { operation, who: by } of unfinished) {
     const { action, connectionId, startedAt: at, steps } = operation
     if (action.kind !== 'app.deploy') continue

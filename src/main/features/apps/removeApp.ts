@@ -32,11 +32,17 @@ function servicesOf(
 }
 
 /** The volumes listed in the action, plus those created for previews. */
-function getVolumesToRemove({ volumes }: RemoveApp, mainService: Service, state: ClusterState): RemoveApp['volumes'] {
-  const previewVolumes = [mainService, ...previewsOf(mainService.name, state.services.values())].flatMap((each) =>
-    findPreviewVolumes(each, state),
+function getVolumesToRemove(
+  { volumes }: RemoveApp,
+  mainService: Service,
+  state: ClusterState,
+): RemoveApp['volumes'] {
+  const previewVolumes = [mainService, ...previewsOf(mainService.name, state.services.values())].flatMap(
+    (each) => findPreviewVolumes(each, state),
   )
-  return [...new Map([...volumes, ...previewVolumes].map((each) => [`${each.node} ${each.name}`, each])).values()]
+  return [
+    ...new Map([...volumes, ...previewVolumes].map((each) => [`${each.node} ${each.name}`, each])).values(),
+  ]
 }
 
 /** Throws `engine.notFound`. */
@@ -129,7 +135,12 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
         versions.map(({ image }) => image),
       )
       const kept = { images: new Set<string>(), names, labels: new Set<string>() }
-      const failedHosts = await pruneVersions(await stepTools.engine(stopSignal), tools, { app, kept }, stopSignal)
+      const failedHosts = await pruneVersions(
+        await stepTools.engine(stopSignal),
+        tools,
+        { app, kept },
+        stopSignal,
+      )
       tools.appStore.forget(tools.connection.id, app)
       await tools.buildSecrets.save(app, {})
       return {
@@ -142,7 +153,11 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
 }
 
 /** Throws `engine.notFound`. */
-export async function removeApp(action: RemoveApp, tools: AppTools, signal: AbortSignal): Promise<AcceptedAction> {
+export async function removeApp(
+  action: RemoveApp,
+  tools: AppTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
   const { app, because } = action
   const state = await tools.clusterState(signal)
   const [mainService] = servicesOf(app, state)

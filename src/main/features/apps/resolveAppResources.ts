@@ -14,7 +14,10 @@ import { findProxy } from '../../core/proxy/findProxy.ts'
 import { getHealthTiming } from './healthCheck.ts'
 import { getPlannedProxy } from './proxyStep.ts'
 
-export type ResourceRequest = Pick<ActionOf<'app.settings'>, 'app' | 'address' | 'secrets' | 'volumes' | 'networks'> &
+export type ResourceRequest = Pick<
+  ActionOf<'app.settings'>,
+  'app' | 'address' | 'secrets' | 'volumes' | 'networks'
+> &
   Pick<DeployApp, 'domain' | 'proxy'> & {
     /** Regenerate the existing route's labels for the current Traefik configuration. */
     readonly renewsRoute?: boolean
@@ -27,7 +30,16 @@ export type ResourceRequest = Pick<ActionOf<'app.settings'>, 'app' | 'address' |
 export async function resolveAppResources(
   engine: Engine,
   state: ClusterState,
-  { app, address, domain: singleDomain, proxy: wanted, secrets: names, volumes, networks, renewsRoute }: ResourceRequest,
+  {
+    app,
+    address,
+    domain: singleDomain,
+    proxy: wanted,
+    secrets: names,
+    volumes,
+    networks,
+    renewsRoute,
+  }: ResourceRequest,
   tools: ActionTools,
   fallbackHostname: string,
   signal: AbortSignal,
@@ -61,7 +73,8 @@ export async function resolveAppResources(
   const networkId = [...state.networks.values()].find(({ name }) => name === proxy?.network)?.id
   // A network that has not been created yet has no ID, but Docker also accepts its name.
   const network = networkId ?? (needsSetup ? (proxy?.network ?? null) : null)
-  const allSecrets = names === undefined || names.length === 0 ? [] : await listObjects(engine, 'secret', signal)
+  const allSecrets =
+    names === undefined || names.length === 0 ? [] : await listObjects(engine, 'secret', signal)
   const secrets = names?.map((wanted) => {
     const found = allSecrets.find(({ name }) => name === wanted)
     if (found === undefined)
@@ -72,10 +85,13 @@ export async function resolveAppResources(
     proxy,
     needsProxySetup: needsSetup,
     network,
-    previousNetwork: [...state.networks.values()].find(({ name }) => name === previousNetworkName)?.id ?? null,
+    previousNetwork:
+      [...state.networks.values()].find(({ name }) => name === previousNetworkName)?.id ?? null,
     secrets: secrets ?? null,
     volumes:
-      volumes === undefined ? null : await findVolumes(engine, state, { app, volumes }, tools, fallbackHostname, signal),
+      volumes === undefined
+        ? null
+        : await findVolumes(engine, state, { app, volumes }, tools, fallbackHostname, signal),
     networks: networks === undefined ? null : await findNetworks(engine, networks, signal),
     healthTiming: getHealthTiming(state.nodes.values()),
   }

@@ -13,7 +13,8 @@ export interface NewDockerfile {
 }
 
 const subject = 'Add Dockerfile'
-const TURN_OFF_HINT = 'Turn off “Save Dockerfile to the repository”. The app is still built with this Dockerfile.'
+const TURN_OFF_HINT =
+  'Turn off “Save Dockerfile to the repository”. The app is still built with this Dockerfile.'
 
 /** Throws `git.*` if the push fails, or `input.invalid` if a Dockerfile exists or `ref` is a tag. */
 export const saveDockerfile = (
@@ -35,7 +36,8 @@ export const saveDockerfile = (
     await writeFile(file, text)
     const blob = await gitOutput('hash-object', '-w', '--no-filters', '--', file)
     const [head = '', parent = ''] = (await gitOutput('log', '--format=%H')).split('\n')
-    const [existingBlob] = /[0-9a-f]{40}/.exec(await gitOutput('ls-tree', '--full-tree', 'HEAD', '--', path)) ?? []
+    const [existingBlob] =
+      /[0-9a-f]{40}/.exec(await gitOutput('ls-tree', '--full-tree', 'HEAD', '--', path)) ?? []
     // An earlier attempt pushed the Dockerfile and then failed.
     if (parent.startsWith(commit) && existingBlob === blob) return { commit: head, subject }
     if (!head.startsWith(commit))
@@ -69,11 +71,15 @@ async function push(git: Git, commit: string, branch: string): Promise<void> {
     })
   } catch (error) {
     if (!(error instanceof AppError) || !error.code.startsWith('git.')) throw error
-    throw new AppError('git.failed', `The Dockerfile was not pushed to ${branch}: ${getRejectionReason(error)}.`, {
-      hint: TURN_OFF_HINT,
-      cause: error,
-      ...(error.details === undefined ? {} : { details: error.details }),
-    })
+    throw new AppError(
+      'git.failed',
+      `The Dockerfile was not pushed to ${branch}: ${getRejectionReason(error)}.`,
+      {
+        hint: TURN_OFF_HINT,
+        cause: error,
+        ...(error.details === undefined ? {} : { details: error.details }),
+      },
+    )
   }
 }
 

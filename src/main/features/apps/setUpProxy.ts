@@ -45,7 +45,10 @@ interface ProxyContext {
 }
 
 /** Throws `input.invalid` at `node`, or `engine.conflict` if another service conflicts with Traefik. */
-function resolveProxyContext({ node: hostname }: SetUpProxy, { nodes, services, networks }: ClusterState): ProxyContext {
+function resolveProxyContext(
+  { node: hostname }: SetUpProxy,
+  { nodes, services, networks }: ClusterState,
+): ProxyContext {
   const node = [...nodes.values()].find((each) => each.hostname === hostname && each.role === 'manager')
   if (node === undefined)
     throw new AppError('input.invalid', `There is no manager ${hostname} in this swarm.`, {
@@ -99,7 +102,13 @@ async function assertPortsAvailable(
   const ports = new Set(proxyPorts.map((port) => `${port}/tcp`))
   const nodeState = { ...state, nodes: new Map([[node.id, node]]) }
   const request = { volumes: new Set<string>(), ports }
-  const usage = await inspectNodes(nodeState, '', request, (id, stopSignal) => tools.nodeHost(id, stopSignal), signal)
+  const usage = await inspectNodes(
+    nodeState,
+    '',
+    request,
+    (id, stopSignal) => tools.nodeHost(id, stopSignal),
+    signal,
+  )
   const hostPorts = (usage.holders.get(node.id) ?? [])
     .filter(({ service }) => existing === null || service !== existing.name)
     .map(({ port, service, container }) => ({
@@ -263,7 +272,12 @@ export async function setUpProxy(
     async *run(stepTools, stopSignal) {
       const draft = proxyDraft(request)
       const create = { kind: 'service.create', draft } as const
-      const { follow } = await createService(await stepTools.engine(stopSignal), create, tools.logins, stopSignal)
+      const { follow } = await createService(
+        await stepTools.engine(stopSignal),
+        create,
+        tools.logins,
+        stopSignal,
+      )
       if (follow.kind !== 'serviceConverges') return { state: 'done', detail: 'Created' }
       const outcome = yield* watch(stepTools, stopSignal, followService(follow.serviceId, false))
       if (outcome === null) return { state: 'stopped' }

@@ -46,7 +46,10 @@ async function switchBack(hasImage: boolean): Promise<unknown> {
   const tools = toolsWith({
     logins: async () => null,
     appStore: { addBuild: () => {}, builds: () => [], forget: () => {}, commits: () => [commits] },
-    clusterState: async () => ({ ...emptyClusterState({ state: 'idle' }), nodes: new Map([[node.id, node]]) }),
+    clusterState: async () => ({
+      ...emptyClusterState({ state: 'idle' }),
+      nodes: new Map([[node.id, node]]),
+    }),
     nodeHost: async () => fakeHost({ engine: server.engine }),
   })
   const action = { kind: 'app.switch', app: 'shop', image: previous?.image ?? '' } as const

@@ -50,7 +50,9 @@ export async function syncImages(
     },
   )
   for (const { app, image, label } of wanted) {
-    const nodesWithImage = [...digestsByNode].filter(([, digests]) => digests.has(image)).map(([node]) => node)
+    const nodesWithImage = [...digestsByNode]
+      .filter(([, digests]) => digests.has(image))
+      .map(([node]) => node)
     // An image runs only on the platform it was built for, so the deploy may have skipped some nodes on purpose.
     const [from] = nodesWithImage
     const isCompatible = (node: SwarmNode): boolean =>

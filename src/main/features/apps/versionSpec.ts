@@ -53,14 +53,21 @@ export function buildAppRecord(
  * Throws `engine.conflict` if no eligible node has the image, because the tasks would stay pending forever.
  * @param current null for a new app
  */
-export function buildVersionSpec(built: BuiltVersion, deployed: DeployInfo, current: RawSpec | null): RawSpec {
+export function buildVersionSpec(
+  built: BuiltVersion,
+  deployed: DeployInfo,
+  current: RawSpec | null,
+): RawSpec {
   const { plan, login } = deployed
   const { action, resources, builder, otherNodes, registry } = plan
   const settings = { ...action, login, labels: plan.labels }
   const record = buildAppRecord(built, deployed, current === null ? null : readAppRecord(labelsOf(current)))
   const spec =
-    current === null ? createAppSpec(settings, record, resources) : updateAppSpec(current, settings, record, resources)
-  if (built.shipped !== null) assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
+    current === null
+      ? createAppSpec(settings, record, resources)
+      : updateAppSpec(current, settings, record, resources)
+  if (built.shipped !== null)
+    assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
   const placed = registry === '' ? spec : restrictToPlatform(spec, builder.node)
   return withHealthCheck(placed, record, built.capabilities, resources.healthTiming)
 }

@@ -73,13 +73,17 @@ export function watchPort(
     let failures = 0
     while (!stopped.signal.aborted) {
       await pause(POLL_INTERVAL_MS, stopped.signal)
-      const inspection = await inspectNewestTask(service, stepTools, tools, stopped.signal, portConfirmed.signal.aborted).catch(
-        (error: unknown) => {
-          // A missing shell is permanent, so give up immediately.
-          failures += error instanceof AppError && error.code === 'host.noShell' ? MAX_FAILURES : 1
-          return null
-        },
-      )
+      const inspection = await inspectNewestTask(
+        service,
+        stepTools,
+        tools,
+        stopped.signal,
+        portConfirmed.signal.aborted,
+      ).catch((error: unknown) => {
+        // A missing shell is permanent, so give up immediately.
+        failures += error instanceof AppError && error.code === 'host.noShell' ? MAX_FAILURES : 1
+        return null
+      })
       if (stopped.signal.aborted) return
       if (failures >= MAX_FAILURES) stopped.abort()
       watch.failsCheck = inspection?.failsCheck ?? false

@@ -127,7 +127,8 @@ export class Automation {
   stateOf({ rule, nextAt }: StoredRule): AutomationState {
     const { ruleStore } = this.#deps
     const last = ruleStore.latestRun(rule.id)
-    const result = last?.outcome === 'running' || last?.outcome === 'missed' ? ruleStore.lastResult(rule.id) : last
+    const result =
+      last?.outcome === 'running' || last?.outcome === 'missed' ? ruleStore.lastResult(rule.id) : last
     return {
       ...rule,
       nextAt: rule.on && rule.when.kind === 'schedule' ? (nextAt?.toISOString() ?? null) : null,
@@ -159,7 +160,11 @@ export class Automation {
         .map((stored) => this.stateOf(stored))
         .sort((a, b) => a.name.localeCompare(b.name))
       const followsLabels = ruleStore.followingLabels().has(connectionId)
-      const runs = ruleStore.runs(connectionId, runsOf === undefined ? MAX_LISTED_RUNS : MAX_RUNS_PER_RULE, runsOf)
+      const runs = ruleStore.runs(
+        connectionId,
+        runsOf === undefined ? MAX_LISTED_RUNS : MAX_RUNS_PER_RULE,
+        runsOf,
+      )
       return { rules, runs, followsLabels }
     }
     yield* pollChanges(read, 1_000, signal)

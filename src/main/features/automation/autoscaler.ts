@@ -35,7 +35,8 @@ export class Autoscaler {
     const needed = Math.min(max, Math.max(min, Math.min(desired, scaleUpLimit)))
     // At the start and after a gap, the five minutes start again from the current count.
     const last = this.#recommendations.at(-1)
-    if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs) this.#recommendations = [{ at, replicas }]
+    if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs)
+      this.#recommendations = [{ at, replicas }]
     this.#recommendations.push({ at, replicas: needed })
     this.#recommendations = this.#recommendations.filter((each) => at - each.at < SCALE_DOWN_WINDOW_MS)
     const recentMax = Math.max(...this.#recommendations.map((each) => each.replicas))

@@ -14,7 +14,8 @@ let id: string
 let branchState: StackBranchStatus | Error
 
 beforeEach(async () => {
-  const commits = () => (branchState instanceof Error ? Promise.reject(branchState) : Promise.resolve(branchState))
+  const commits = () =>
+    branchState instanceof Error ? Promise.reject(branchState) : Promise.resolve(branchState)
   ;({ automation, book: ruleStore, started, finish } = await testAutomation({ commits }))
   vi.useFakeTimers({ toFake: ['Date'] })
   const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]

@@ -40,26 +40,35 @@ async function checkCommits(
   // The rule may have changed while the repository was read.
   const rule = ruleStore.find(id)?.rule
   if (rule?.on !== true || branchState === null) return
-  if (typeof branchState === 'string') return runner.setProblem(rule, { code: 'repository', text: branchState })
+  if (typeof branchState === 'string')
+    return runner.setProblem(rule, { code: 'repository', text: branchState })
   runner.setProblem(rule, null)
   const last = ruleStore.latestRun(id)
   const [newest] = branchState.commits
   if (newest === undefined) {
     const detail = describeRecovery(last, branchState)
     if (detail !== null)
-      ruleStore.startRun(rule, { trigger: 'commit', why: 'branch check' }, null, { outcome: 'done', detail, log: [] })
+      ruleStore.startRun(rule, { trigger: 'commit', why: 'branch check' }, null, {
+        outcome: 'done',
+        detail,
+        log: [],
+      })
     return
   }
   if (last?.outcome === 'failed' && last.commit === branchState.head && !isRetryDue(last, branchState)) return
   const commit = `commit ${newest.commit.slice(0, 7)}`
   if (runner.isBusy(rule)) {
-    if (!branchState.isStuck || !(await runner.cancel(id, `The deploy was stuck, and ${commit} replaced it`))) return
+    if (!branchState.isStuck || !(await runner.cancel(id, `The deploy was stuck, and ${commit} replaced it`)))
+      return
   }
   const why = `${commit} “${newest.subject}” by ${newest.by}`
   runner.start(rule, { trigger: 'commit', why, commit: branchState.head }, null)
 }
 
-function isRetryDue({ again, beganAt, endedAt }: AutomationRun, { rolledBackAt }: StackBranchStatus): boolean {
+function isRetryDue(
+  { again, beganAt, endedAt }: AutomationRun,
+  { rolledBackAt }: StackBranchStatus,
+): boolean {
   // A retry would undo the rollback although the branch has not changed.
   if (rolledBackAt !== null && rolledBackAt > beganAt) return false
   return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS

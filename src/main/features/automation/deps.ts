@@ -36,7 +36,11 @@ export interface AutomationDeps {
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
   /** How a stack's branch differs from the stack. Null if there is nothing to compare at the moment. */
-  readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackBranchStatus | null>
+  readonly commits: (
+    connectionId: string,
+    stack: string,
+    signal: AbortSignal,
+  ) => Promise<StackBranchStatus | null>
   /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
   readonly track: <T>(rule: AutomationRule, run: () => Promise<T>) => Promise<T>
   readonly tokens: () => readonly TokenState[]

@@ -77,13 +77,7 @@ export function automationHandlers(
       automation.followLabels(connectionId, on)
       const text = `autoscaling by labels switched ${on ? 'on' : 'off'}`
       if (on !== wasOn)
-        recordRuleChange(
-          deps,
-          caller,
-          { connectionId, name: 'Autoscaler labels' },
-          'rule.followLabels',
-          text,
-        )
+        recordRuleChange(deps, caller, { connectionId, name: 'Autoscaler labels' }, 'rule.followLabels', text)
     },
     add: async (draft, { caller, signal }) => {
       assertWritable(clusters.connection(draft.connectionId))

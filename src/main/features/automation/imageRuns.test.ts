@@ -156,19 +156,22 @@ describe.each<Fields>([{ newest: 'build' }, {}])('a rule with %j', (fields) => {
     ['by a person', 'converged'],
     ['after it paused', 'paused'],
     ['while Swarmdeck was stopped', null],
-  ] as const)('does not retry a digest that was rolled back %s, even after an edit', async (_, finalState) => {
-    registry['web:1.0'] = 'bad'
-    await runRule(finalState)
-    deploy(pinned('web:1.0', 'a'))
-    scale()
-    saveRule({ ...fields, withRegistryAuth: true })
-    await expectNothingSent()
-    registry['web:1.0'] = 'c'
-    await runRule()
-    registry['web:1.0'] = 'bad'
-    await expectNothingSent()
-    expect(current()).toBe(pinned('web:1.0', 'c'))
-  })
+  ] as const)(
+    'does not retry a digest that was rolled back %s, even after an edit',
+    async (_, finalState) => {
+      registry['web:1.0'] = 'bad'
+      await runRule(finalState)
+      deploy(pinned('web:1.0', 'a'))
+      scale()
+      saveRule({ ...fields, withRegistryAuth: true })
+      await expectNothingSent()
+      registry['web:1.0'] = 'c'
+      await runRule()
+      registry['web:1.0'] = 'bad'
+      await expectNothingSent()
+      expect(current()).toBe(pinned('web:1.0', 'c'))
+    },
+  )
 })
 
 describe('a rule that follows the tag of the service', () => {
@@ -299,7 +302,11 @@ describe('a rule that names a tag', () => {
   test('from an earlier release does not repeat an upgrade that a person reverted', async () => {
     saveRule({ image: 'web:2.0' }, { isLegacy: true })
     const { rule } = ruleStore.find('rule')!
-    ruleStore.startRun(rule, { trigger: 'schedule', why: 'schedule' }, null, { outcome: 'done', detail: '', log: [] })
+    ruleStore.startRun(rule, { trigger: 'schedule', why: 'schedule' }, null, {
+      outcome: 'done',
+      detail: '',
+      log: [],
+    })
     await expectRejection('engine.conflict')
   })
 

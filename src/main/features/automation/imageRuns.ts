@@ -27,7 +27,9 @@ export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<A
   return {
     imageRule: {
       isOneTime: rule.when.kind === 'schedule' && rule.when.once === true,
-      hasSucceeded: ruleStore.runs(rule.connectionId, MAX_RUNS_PER_RULE, rule.id).some(({ outcome }) => outcome === 'done'),
+      hasSucceeded: ruleStore
+        .runs(rule.connectionId, MAX_RUNS_PER_RULE, rule.id)
+        .some(({ outcome }) => outcome === 'done'),
       remember(service, { lastImage, rejected }) {
         // The rule may have been edited or removed during the run.
         const stored = ruleStore.find(rule.id)

@@ -61,7 +61,9 @@ export function createAutomationFeature(
     loadOf: (...args) => measureLoad({ clusters, metrics }, ...args),
     listAutoscaled: (connectionId) => {
       const state = clusters.snapshot(connectionId)
-      return isLive(state) ? [...state.services.values()].flatMap((each) => parseAutoscalerLabels(each) ?? []) : null
+      return isLive(state)
+        ? [...state.services.values()].flatMap((each) => parseAutoscalerLabels(each) ?? [])
+        : null
     },
     isJobRunning: jobs.isRunning,
     getStallReason: jobs.stallReason,
@@ -125,7 +127,12 @@ export function createAutomationFeature(
           if (service?.mode.kind !== 'replicated')
             throw new AppError('engine.notFound', `There is no service ${reference} that can be scaled.`)
           const subject = { kind: 'service', id: service.id } as const
-          const history = await metrics.charts(connectionId, subject, range === 'day' ? 'lately' : 'week', signal)
+          const history = await metrics.charts(
+            connectionId,
+            subject,
+            range === 'day' ? 'lately' : 'week',
+            signal,
+          )
           const snapshot = { state, figures: metrics.latest(connectionId) }
           const capacity = getCapacity(snapshot, 'service', when.figure, service.id)
           const since = Date.now() - (range === 'day' ? 1 : 7) * DAY_MS
@@ -152,7 +159,8 @@ export function createAutomationFeature(
     failures: (connectionId: string): Failure[] => automation.failures(connectionId).map(describeFailure),
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
-    countEnabled: (connectionId: string) => ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
+    countEnabled: (connectionId: string) =>
+      ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
     /** Runs at shutdown, before running work is canceled, so that no rule starts. */
     stop: () => automation.close(),
   }

@@ -9,7 +9,10 @@ export const scaledService = ({ when, actions: [action] }: AutomationRule): stri
   when.kind === 'load' && action?.kind === 'service.scale' ? action.service : null
 
 /** A load rule that a user created takes precedence over the service's labels. */
-export function syncLabelRules({ ruleStore: store, listAutoscaled }: AutomationDeps, connectionId: string): void {
+export function syncLabelRules(
+  { ruleStore: store, listAutoscaled }: AutomationDeps,
+  connectionId: string,
+): void {
   const requested = listAutoscaled(connectionId)
   if (requested === null) return
   const rules = store.rules(connectionId).map(({ rule }) => rule)
@@ -37,7 +40,10 @@ export function setFollowLabels(deps: AutomationDeps, connectionId: string, on: 
   else for (const { rule } of store.rules(connectionId)) if (rule.fromLabels) store.remove(rule.id)
 }
 
-const ruleFields = ({ service, when }: AutoscaledService): Pick<AutomationRule, 'name' | 'when' | 'actions'> => ({
+const ruleFields = ({
+  service,
+  when,
+}: AutoscaledService): Pick<AutomationRule, 'name' | 'when' | 'actions'> => ({
   name: `Scale ${service} between ${when.min} and ${when.max}`,
   when,
   actions: [{ kind: 'service.scale', service, replicas: when.min }],

@@ -10,7 +10,11 @@ const CONTAINERS_TO_KEEP = 5
 const containers = list(z.object({ Id: z.string(), Created: z.number() }))
 
 /** Removes all but the newest stopped containers of a job on one node, and returns the number removed. */
-export async function pruneJobContainers(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
+export async function pruneJobContainers(
+  node: Engine,
+  serviceId: string,
+  signal: AbortSignal,
+): Promise<number> {
   const about = 'the containers of earlier runs'
   const filters = { label: [`com.docker.swarm.service.id=${serviceId}`], status: ['exited'] }
   const raw = await requestJson(

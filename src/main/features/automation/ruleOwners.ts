@@ -12,7 +12,10 @@ const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
  * Earlier releases stored only the creator's name. It is matched once, so that a later token with the same name does not
  * inherit the rule. A rule without a valid token keeps running, because an upgrade must not stop backups.
  */
-export function assignLegacyOwners({ ruleStore, tokens }: Pick<AutomationDeps, 'ruleStore' | 'tokens'>): void {
+export function assignLegacyOwners({
+  ruleStore,
+  tokens,
+}: Pick<AutomationDeps, 'ruleStore' | 'tokens'>): void {
   for (const { rule, nextAt } of ruleStore.rules()) {
     if (rule.tokenId !== undefined || rule.fromLabels) continue
     const token = tokens().find(({ name, isExpired }) => name === rule.by && !isExpired)

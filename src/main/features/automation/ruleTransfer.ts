@@ -51,7 +51,8 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
     remove: (id) => ruleStore.remove(id),
     followLabels: (connectionId, on) => {
       ruleStore.followLabels(connectionId, on)
-      if (!on) for (const { rule } of ruleStore.rules(connectionId)) if (rule.fromLabels) ruleStore.remove(rule.id)
+      if (!on)
+        for (const { rule } of ruleStore.rules(connectionId)) if (rule.fromLabels) ruleStore.remove(rule.id)
     },
   }
 }

@@ -67,7 +67,12 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('records a run that could not even start, so that the rule can run again', async () => {
-    const { add, automation, book: ruleStore, finish } = await setup({
+    const {
+      add,
+      automation,
+      book: ruleStore,
+      finish,
+    } = await setup({
       track: () => {
         throw new AppError('connection.notFound', 'There is no such connection.')
       },
@@ -80,7 +85,13 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('continues after an action that timed out, and skips only the job that is still running', async () => {
-    const { add, checkAfter, started, finish, book: ruleStore } = await setup({
+    const {
+      add,
+      checkAfter,
+      started,
+      finish,
+      book: ruleStore,
+    } = await setup({
       isJobRunning: (_, action) => action.kind === 'service.restart' && action.service === 'job',
     })
     const { id } = add({ actions: ['stuck', 'job', 'web'].map(restart) })
@@ -97,7 +108,10 @@ describe('one rule or action does not block the others', () => {
     checkAfter(1)
     await finish({ detail: 'Updated' })
     await finish({ detail: 'Nothing changed' })
-    expect(ruleStore.latestRun(id)).toMatchObject({ outcome: 'done', detail: expect.stringContaining('2 actions') })
+    expect(ruleStore.latestRun(id)).toMatchObject({
+      outcome: 'done',
+      detail: expect.stringContaining('2 actions'),
+    })
   })
 
   it('cancels a run without starting its remaining actions or raising an alert', async () => {
@@ -129,7 +143,12 @@ describe('waits', () => {
   it('does not react to an alert a day late', async () => {
     let isLive = false
     const raised = { id: 1, since: '2026-05-04T08:00:00.000Z', text: 'node1 is full', nodeId: null }
-    const { add, checkAfter, started, book: ruleStore } = await setup({
+    const {
+      add,
+      checkAfter,
+      started,
+      book: ruleStore,
+    } = await setup({
       isConnected: () => isLive,
       alertsAfter: (_, __, mark) => (mark.id < raised.id ? [raised] : []),
     })
@@ -264,7 +283,14 @@ it('does not scale without current metrics, and alerts if that lasts', async () 
 it('warns before a token expires, then disables its rules before they run', async () => {
   let isExpired = false
   let expiresAt = '2026-06-01T00:00:00.000Z'
-  const { add, checkAfter, problemOf, alerts, started, book: ruleStore } = await setup({
+  const {
+    add,
+    checkAfter,
+    problemOf,
+    alerts,
+    started,
+    book: ruleStore,
+  } = await setup({
     tokens: () => [{ id: 't1', name: 'mia', expiresAt, isExpired }],
   })
   const rule = add()

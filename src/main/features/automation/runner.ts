@@ -101,11 +101,21 @@ export class Runner {
   }
 
   /** If the rule has waited too long, records a failed run, which ends the wait. @returns the problem that remains */
-  waitOrGiveUp(rule: AutomationRule, blocker: Problem, reason: RunReason, nextAt: Date | null): Problem | null {
+  waitOrGiveUp(
+    rule: AutomationRule,
+    blocker: Problem,
+    reason: RunReason,
+    nextAt: Date | null,
+  ): Problem | null {
     const waitedMs = rule.problem === null ? 0 : Date.now() - Date.parse(rule.problem.since)
     if (waitedMs < MAX_WAIT_HOURS * 3_600_000) return blocker
     const detail = `The run could not start within ${MAX_WAIT_HOURS} hours. ${blocker.text}`
-    this.#deps.ruleStore.startRun(rule, reason, nextAt, { outcome: 'failed', code: 'timeout', detail, log: [] })
+    this.#deps.ruleStore.startRun(rule, reason, nextAt, {
+      outcome: 'failed',
+      code: 'timeout',
+      detail,
+      log: [],
+    })
     return null
   }
 
@@ -181,7 +191,9 @@ export class Runner {
       try {
         cancelled.throwIfAborted()
         if (isJobRunning(connectionId, action)) {
-          report.lines.push(`Skipped ${getActionLabels(action).target.name}, because the job is still running`)
+          report.lines.push(
+            `Skipped ${getActionLabels(action).target.name}, because the job is still running`,
+          )
           continue
         }
         const operation = await run(connectionId, action, { ...caller, ruleId: id }, signal)

@@ -8,7 +8,13 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { listVolumeContainers, restartServicesStep, stopServiceStep, type VolumeContainer, type StoppedService } from '../storage/index.ts'
+import {
+  listVolumeContainers,
+  restartServicesStep,
+  stopServiceStep,
+  type VolumeContainer,
+  type StoppedService,
+} from '../storage/index.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
 import { dataIdOf } from './identity.ts'
@@ -121,7 +127,11 @@ async function waitUntilStopped(
   }
 }
 
-const listRunningHolders = async (host: Host, volume: string, signal: AbortSignal): Promise<VolumeContainer[]> =>
+const listRunningHolders = async (
+  host: Host,
+  volume: string,
+  signal: AbortSignal,
+): Promise<VolumeContainer[]> =>
   (await listVolumeContainers(await host.engine(signal), volume, signal)).filter(
     (holder) => holder.running && !isScratch(holder),
   )
@@ -153,7 +163,10 @@ async function readOnNode(
   signal: AbortSignal,
 ): Promise<StoredBackup> {
   const shouldPause = action.meanwhile !== 'run' || databases.length > 0
-  async function* holdVolume(use: VolumeUse, read: Parameters<typeof withMountedVolume>[3]): AsyncGenerator<Uint8Array> {
+  async function* holdVolume(
+    use: VolumeUse,
+    read: Parameters<typeof withMountedVolume>[3],
+  ): AsyncGenerator<Uint8Array> {
     const host = await tools.nodeHost(use.on.nodeId, signal)
     await cleanUpScratch(await host.engine(signal), signal)
     const options = {

@@ -230,8 +230,14 @@ function namedVolume(
   const volume = volumes.find((each) => each.name === name)
   const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
   if (volume === undefined || on === undefined) {
-    if (node === undefined) return missingItem(name, volumeNotFoundError(name, reference, 'The node is no longer in the swarm.'))
-    return missingItem(name, node.error === null ? volumeNotFoundError(name, node.hostname) : unreadableNodeError(node, node.error, state))
+    if (node === undefined)
+      return missingItem(name, volumeNotFoundError(name, reference, 'The node is no longer in the swarm.'))
+    return missingItem(
+      name,
+      node.error === null
+        ? volumeNotFoundError(name, node.hostname)
+        : unreadableNodeError(node, node.error, state),
+    )
   }
   const item = volumeItem(volume, on, state)
   const service = item.databases.find(({ database }) => database?.dumpedVolume === name)
@@ -284,7 +290,9 @@ function checkUnreadNodes(
     if (node.error === null) continue
     const isDown = context.state.nodes.get(node.nodeId)?.state === 'down'
     if ((isAllData && !isDown) || mayHoldData(node.nodeId, services, context))
-      failed.push(missingItem(`volumes of ${node.hostname}`, unreadableNodeError(node, node.error, context.state)))
+      failed.push(
+        missingItem(`volumes of ${node.hostname}`, unreadableNodeError(node, node.error, context.state)),
+      )
     else if (isAllData) skippedNodes.push(node.hostname)
   }
   return { failed, skippedNodes }
@@ -326,7 +334,11 @@ const volumeNotFoundError = (volume: string, node: string, why = ''): AppError =
     hint: 'Remove it from the backup, or choose the node that has it now.',
   })
 
-function unreadableNodeError({ nodeId, hostname }: NodeReadStatus, error: AppErrorData, { nodes }: SwarmObjects): AppError {
+function unreadableNodeError(
+  { nodeId, hostname }: NodeReadStatus,
+  error: AppErrorData,
+  { nodes }: SwarmObjects,
+): AppError {
   if (error.code === 'volume.mountFailed') return AppError.fromData(error)
   return nodes.get(nodeId)?.state === 'down'
     ? new AppError('engine.conflict', `${hostname} is down, so its volumes cannot be read.`, {

@@ -26,7 +26,11 @@ const nightly: BackupRule = {
   due: [new Date('2026-12-23T03:00:00Z'), new Date('2026-12-22T03:00:00Z')],
   failed: null,
 }
-const statusesOf = (backups: readonly StoredBackup[], rules: readonly BackupRule[], overrides: Partial<ClusterData> = {}) =>
+const statusesOf = (
+  backups: readonly StoredBackup[],
+  rules: readonly BackupRule[],
+  overrides: Partial<ClusterData> = {},
+) =>
   getBackupStatuses(prod, [other], { data: [{ ...data, ...overrides }], nodes: [] }, backups, rules).map(
     ({ state, why, cluster }) => [state, why, cluster],
   )
@@ -58,7 +62,8 @@ test('distinguishes missing, outdated and unrestorable backups', () => {
 
 const NOW = '2026-12-23T03:00:00.000Z'
 const BEFORE = '2026-12-22T03:00:00.000Z'
-const states = (backups: readonly StoredBackup[]) => statusesOf(backups, []).map(([state, , cluster]) => [state, cluster])
+const states = (backups: readonly StoredBackup[]) =>
+  statusesOf(backups, []).map(([state, , cluster]) => [state, cluster])
 
 test('matches backups by swarm id, and legacy backups by cluster name', () => {
   expect(states([backupAt(NOW, { cluster: 'before-rename' })])).toEqual([['backedUp', null]])

@@ -4,7 +4,15 @@ import type { DataWithBackups, BackupSummary } from '../../../shared/model/backu
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import type { DataSnapshot } from './findData.ts'
-import { belongsTo, dataIdOf, dataIdOfBackup, isLegacy, originOf, seriesIdOf, type Swarm } from './identity.ts'
+import {
+  belongsTo,
+  dataIdOf,
+  dataIdOfBackup,
+  isLegacy,
+  originOf,
+  seriesIdOf,
+  type Swarm,
+} from './identity.ts'
 import { isDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 export interface BackupRule {

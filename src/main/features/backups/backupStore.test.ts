@@ -59,7 +59,13 @@ beforeEach(async () => {
   const destinationStore = createDestinationStore(database)
   const safe = { persistent: false, reason: null, seal: unexpected, open: unexpected }
   const secrets = new Secrets(database, safe, () => {})
-  destinations = new Destinations({ destinationStore, secrets, openHost: unexpected, homeDir: folder, fetch: unexpected })
+  destinations = new Destinations({
+    destinationStore,
+    secrets,
+    openHost: unexpected,
+    homeDir: folder,
+    fetch: unexpected,
+  })
   openStore = () => createBackupStore({ destinationStore, destinations, log: () => {}, now: () => now })
   store = openStore()
   backups = backupsFor('swarm1')
@@ -294,7 +300,8 @@ test('prunes the previewed backups, including those from before a rename, and ma
   nextDay()
   const renamed = backupsFor('swarm1', {}, 'production')
   const keep = { copies: 1, days: 0 }
-  const preview = (retention?: typeof keep) => renamed.wouldDelete('nas', [manual.dataId ?? ''], retention, signal)
+  const preview = (retention?: typeof keep) =>
+    renamed.wouldDelete('nas', [manual.dataId ?? ''], retention, signal)
   expect([await preview(), await preview(keep)]).toEqual([[], [manual]])
   const added = await renamed.add('nas', { ...volume, cluster: 'production' }, toStream('new'), signal)
   expect(await renamed.prune(added, undefined, signal)).toEqual([])
@@ -433,7 +440,9 @@ test('keeps the history after a clock that was ahead is corrected', async () => 
   const deleted: StoredBackup[] = []
   for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {
     now = new Date(day)
-    deleted.push(...(await backups.prune(await backups.add('nas', volume, toStream(day), signal), keep, signal)))
+    deleted.push(
+      ...(await backups.prune(await backups.add('nas', volume, toStream(day), signal), keep, signal)),
+    )
     if (day === '2026-12-24') expect(deleted).toEqual([])
   }
   expect(deleted).toMatchObject([{ createdAt: '2026-12-23T00:00:00.000Z' }])

@@ -54,11 +54,19 @@ const PARALLEL_READS = 8
 /** Another process may use the same database, and its writes raise no change event here. */
 const CACHE_TTL_MS = 30_000
 
-export function createBackupStore({ destinationStore: store, destinations, log, now = () => new Date() }: Deps): BackupStore {
+export function createBackupStore({
+  destinationStore: store,
+  destinations,
+  log,
+  now = () => new Date(),
+}: Deps): BackupStore {
   /** The paths of data files that are being written. */
   const writesInProgress = new Set<string>()
-  let cache: { checkedAt: number; readonly version: number; readonly backups: readonly StoredBackup[] } | null =
-    null
+  let cache: {
+    checkedAt: number
+    readonly version: number
+    readonly backups: readonly StoredBackup[]
+  } | null = null
   store.onChange(() => {
     cache = null
   })
@@ -114,7 +122,12 @@ export function createBackupStore({ destinationStore: store, destinations, log, 
   }
 
   /** Lists a folder, reads new manifests, compares each with its data file, and updates the database. */
-  const scan = async (name: string, storage: BackupStorage, folder: string, signal: AbortSignal): Promise<Scan> => {
+  const scan = async (
+    name: string,
+    storage: BackupStorage,
+    folder: string,
+    signal: AbortSignal,
+  ): Promise<Scan> => {
     // Read before the listing, so that a backup that is added meanwhile does not look deleted.
     const before = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
     const files = await storage.list(folder, signal)
@@ -171,7 +184,10 @@ export function createBackupStore({ destinationStore: store, destinations, log, 
     const leftovers = files.flatMap(({ path, changedAt }) => {
       const completePath = finalPath(path)
       // A manifest protects its data even if it cannot be read.
-      const isNeeded = times.has(manifestPathOf(completePath)) || referenced.has(completePath) || writesInProgress.has(completePath)
+      const isNeeded =
+        times.has(manifestPathOf(completePath)) ||
+        referenced.has(completePath) ||
+        writesInProgress.has(completePath)
       const isOrphan = folderOf(path) === folder && isDataPath(completePath) && !isNeeded
       return isOrphan && changedAt.getTime() < cutoff ? path : []
     })
@@ -190,7 +206,9 @@ export function createBackupStore({ destinationStore: store, destinations, log, 
       const swarm = { swarmId: backup.swarmId, name: backup.cluster }
       const earlier = listCached().filter(
         (each) =>
-          each.destination === destination && belongsTo(each, swarm) && dataIdOfBackup(each) === backup.dataId,
+          each.destination === destination &&
+          belongsTo(each, swarm) &&
+          dataIdOfBackup(each) === backup.dataId,
       )
       const extension = `.${FILE_EXTENSIONS[backup.kind]}.zst${encrypted ? '.age' : ''}`
       // Other swarms, other processes and other data of the same name may write to this folder in the same second.
@@ -240,7 +258,8 @@ export function createBackupStore({ destinationStore: store, destinations, log, 
           store.removeBackups(destination, [manifestPath])
           throw error
         }
-        if (!isAvailable(destinations.find(destination).problem)) destinations.recordProblem(destination, null)
+        if (!isAvailable(destinations.find(destination).problem))
+          destinations.recordProblem(destination, null)
         await removeLeftovers(storage, manifestPath, after, signal).catch((error: unknown) =>
           log('warn', 'Files of interrupted backups could not be removed', {
             destination,
@@ -291,7 +310,10 @@ export function createBackupStore({ destinationStore: store, destinations, log, 
       }),
     list: async (destination, signal) => {
       const { backups, unreadable } = await scan(destination, await open(destination, signal), '', signal)
-      destinations.recordProblem(destination, unreadable.length === 0 ? null : unreadableManifests(unreadable))
+      destinations.recordProblem(
+        destination,
+        unreadable.length === 0 ? null : unreadableManifests(unreadable),
+      )
       return backups
     },
     listFolders: async (destination, folders, signal) => {
@@ -308,7 +330,8 @@ export function createBackupStore({ destinationStore: store, destinations, log, 
     updateManifest: async ({ destination, path }, change, signal) => {
       const storage = await open(destination, signal)
       const manifest = { ...(await readManifest(storage, path, signal)), ...change }
-      const { fileProblem } = store.listBackups(destination, folderOf(path)).find((each) => each.path === path) ?? {}
+      const { fileProblem } =
+        store.listBackups(destination, folderOf(path)).find((each) => each.path === path) ?? {}
       await writeManifest(storage, path, manifest, signal)
       // The empty version makes the next scan read the file again.
       store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])

@@ -72,5 +72,8 @@ export interface ScopedBackups extends BackupAccess {
   /** Applies retention after `added` was made. @returns the deleted backups */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
   /** Records how a test or restore went, without any error text. Ignores failures that are not the backup's fault. Never throws. */
-  recordLoad(backup: BackupRef, result: { readonly holds: string } | { readonly error: unknown }): Promise<void>
+  recordLoad(
+    backup: BackupRef,
+    result: { readonly holds: string } | { readonly error: unknown },
+  ): Promise<void>
 }

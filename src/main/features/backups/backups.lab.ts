@@ -160,7 +160,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     await eventually(() => expect(locks(true)).toBe('1'))
     const countBefore = copies('shop_db').length
     const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
-    await eventually(async () => expect(locks(false), formatOperation(await lab.until(running, () => true))).toBe('1'))
+    await eventually(async () =>
+      expect(locks(false), formatOperation(await lab.until(running, () => true))).toBe('1'),
+    )
     labScript('cut', 'node2')
     dockerOn(
       2,

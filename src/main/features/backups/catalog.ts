@@ -140,7 +140,8 @@ export function openCatalog(
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
       // Saving calls this function again, which may already have claimed the backups at this destination.
-      const saved = claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
+      const saved =
+        claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []
       const added = claims.filter(({ cluster }) => !owners.some((owner) => owner.cluster === cluster))
       if (saved !== undefined && added.length > 0)

@@ -19,7 +19,10 @@ const TIMEOUT_MS = 30 * 60_000
  * @param connectionIds the clusters with interrupted backups
  * @returns a function that unsubscribes
  */
-export function cleanUpInterrupted(connectionIds: Iterable<string>, { clusters, tools, log }: CleanupDeps): () => void {
+export function cleanUpInterrupted(
+  connectionIds: Iterable<string>,
+  { clusters, tools, log }: CleanupDeps,
+): () => void {
   const pending = new Set(connectionIds)
   const cleanUpConnected = (): void => {
     for (const id of pending) {

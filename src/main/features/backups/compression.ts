@@ -26,7 +26,11 @@ export const gunzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(data, createGunzip({ chunkSize: CHUNK_BYTES }), signal)
 
 /** Passes a zstd stream on unchanged while it unpacks a copy for `onPlain`. Throws if the stream is corrupt. */
-export async function* inspectZstdStream(zstd: Bytes, onPlain: (chunk: Buffer) => void, signal: AbortSignal): Bytes {
+export async function* inspectZstdStream(
+  zstd: Bytes,
+  onPlain: (chunk: Buffer) => void,
+  signal: AbortSignal,
+): Bytes {
   const unpacker = addAbortSignal(signal, createZstdDecompress({ chunkSize: CHUNK_BYTES })).on(
     'data',
     onPlain,

@@ -35,7 +35,10 @@ export function computeCoverage(services: Iterable<Service>, backups: readonly B
 }
 
 /** One entry per volume or database. Backups that are damaged or failed their test do not count. */
-export function findNewestBackups(backups: ReturnType<BackupStore['listCached']>, swarm: Swarm): NewestBackup[] {
+export function findNewestBackups(
+  backups: ReturnType<BackupStore['listCached']>,
+  swarm: Swarm,
+): NewestBackup[] {
   const newest = new Map<string, NewestBackup>()
   for (const backup of backups) {
     if (!belongsTo(backup, swarm) || !isUsable(backup)) continue
@@ -56,7 +59,12 @@ interface CoverageDeps {
 }
 
 /** Recomputes coverage whenever services or backups change. Returns a function that unsubscribes. */
-export function publishCoverage({ clusters, destinationStore: records, store, serves }: CoverageDeps): () => void {
+export function publishCoverage({
+  clusters,
+  destinationStore: records,
+  store,
+  serves,
+}: CoverageDeps): () => void {
   const lastInputs = new Map<string, readonly [services: unknown, copies: unknown]>()
   const update = (): void => {
     const backups = store.listCached()

@@ -33,7 +33,10 @@ const RETRY_DELAY_MS = 5000
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
-export async function createBackups(action: BackupAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+export async function createBackups(
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
+): Promise<AcceptedAction> {
   const { tools } = context
   const plan = await readPlan(action, context)
   checkNotEmpty(plan)
@@ -91,7 +94,8 @@ export async function createBackups(action: BackupAction, context: ActionContext
     target: { kind: 'volume', id: null, name },
     follow: {
       kind: 'steps',
-      run: (steps, signal) => runBatch([...backups, ...reports], formatSummary, steps, signal, { sequential: true }),
+      run: (steps, signal) =>
+        runBatch([...backups, ...reports], formatSummary, steps, signal, { sequential: true }),
     },
     warnings: [],
     undo: null,

@@ -33,7 +33,10 @@ test.each(['NoSuchBucket', 'InvalidAccessKeyId', 'AccessDenied', 'SomethingElse'
   'the S3 error %s does not reveal the address, bucket or key',
   async (code) => {
     const body = `<Error><Code>${code}</Code><Message>AKIAKEY may not use acme.vault</Message></Error>`
-    const s3 = createS3Storage(bucket, 'secret', { send: async () => new Response(body, { status: 403 }), maxAttempts: 1 })
+    const s3 = createS3Storage(bucket, 'secret', {
+      send: async () => new Response(body, { status: 403 }),
+      maxAttempts: 1,
+    })
     const originals: AppError[] = []
     const place = await openMaskedStorage(
       { name: 'offsite', place: bucket, encrypted: false },

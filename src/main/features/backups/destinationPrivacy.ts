@@ -44,7 +44,12 @@ export function maskError(error: AppError, { name, place: storage }: BackupDesti
   }
   const values =
     storage.kind === 's3'
-      ? [storage.url, storage.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, ''), storage.bucket, storage.accessKey]
+      ? [
+          storage.url,
+          storage.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, ''),
+          storage.bucket,
+          storage.accessKey,
+        ]
       : [storage.path, ...hopsOf(storage.endpoint).flatMap(({ host, user }) => [host, user])]
   const escaped = values.map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
   const pattern = new RegExp(String.raw`[^\s@]+@\S*\w|(?<!\w)(?:${escaped.join('|')})(?!\w)`, 'gi')

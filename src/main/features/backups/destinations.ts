@@ -166,7 +166,12 @@ export class Destinations {
   }
 
   /** @param name the key under which the SSH connection is cached */
-  #createStorage(location: BackupLocation, credentials: EndpointSecrets, name: string, isTest = false): BackupStorage {
+  #createStorage(
+    location: BackupLocation,
+    credentials: EndpointSecrets,
+    name: string,
+    isTest = false,
+  ): BackupStorage {
     const { openHost, homeDir, fetch: send } = this.#deps
     switch (location.kind) {
       case 'folder':
@@ -174,7 +179,8 @@ export class Destinations {
       case 's3': {
         const [secretKey = null] = credentials.hops
         // A test does not retry, because the user is waiting for the form.
-        if (secretKey !== null) return createS3Storage(location, secretKey, { send, maxAttempts: isTest ? 1 : 4 })
+        if (secretKey !== null)
+          return createS3Storage(location, secretKey, { send, maxAttempts: isTest ? 1 : 4 })
         throw new AppError('backup.destinationRefused', `No secret key is stored for ${location.bucket}.`, {
           hint: 'Open the destination and enter its secret key again.',
         })

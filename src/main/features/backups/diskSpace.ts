@@ -6,7 +6,9 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 
 /** Free bytes by node id. */
-export const getFreeDiskBytes = ({ nodeMetrics: metrics }: Pick<ActionTools, 'nodeMetrics'>): ReadonlyMap<string, number> =>
+export const getFreeDiskBytes = ({
+  nodeMetrics: metrics,
+}: Pick<ActionTools, 'nodeMetrics'>): ReadonlyMap<string, number> =>
   new Map(
     metrics().flatMap(({ nodeId, diskTotal, diskUsed }) =>
       diskTotal === null || diskUsed === null ? [] : [[nodeId, Math.max(0, diskTotal - diskUsed)] as const],

@@ -95,7 +95,9 @@ export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
   // Volumes that a running service left on other nodes are stale. If it is stopped, the current one is unknown.
   const isStopped = running.length === 0 && servicesOf(volume, state).length > 0
-  const idle = volume.on.filter((each) => !running.includes(each) && (isStopped || each.users.some(isStandaloneContainer)))
+  const idle = volume.on.filter(
+    (each) => !running.includes(each) && (isStopped || each.users.some(isStandaloneContainer)),
+  )
   return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
 }
 
@@ -118,7 +120,8 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
 }
 
 /** A standalone container reuses its data when it is restarted. */
-const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean => user.service === null && !isScratch(user)
+const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean =>
+  user.service === null && !isScratch(user)
 
 /** A share has the same files on every node. */
 function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVolume[]): boolean {

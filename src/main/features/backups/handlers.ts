@@ -106,14 +106,20 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       }
       yield buildResponse(connectionId, caller, found, true)
     },
-    newest: async ({ connectionId }) => findNewestBackups(backupStore.listCached(), clusters.connection(connectionId)),
+    newest: async ({ connectionId }) =>
+      findNewestBackups(backupStore.listCached(), clusters.connection(connectionId)),
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
       // More backups may have passed the age limit by the time of the run.
       const runsAt = new Date(Math.max(Date.now(), nextAt === null ? 0 : Date.parse(nextAt)))
       const ruleBackups = createScopedBackups(
-        { store: backupStore, swarm: () => clusters.connection(connectionId), log: deps.log, now: () => runsAt },
+        {
+          store: backupStore,
+          swarm: () => clusters.connection(connectionId),
+          log: deps.log,
+          now: () => runsAt,
+        },
         { ...caller, ruleId },
       )
       return previewRetention(action, {
@@ -157,7 +163,12 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
     destinations: async (_, { caller }) => listDestinationStates(caller),
     saveDestination: async ({ isNew, ...draft }, { signal, caller }) => {
       const saved = await destinations.save(draft, isNew, signal)
-      recordAudit(caller, 'destination.save', saved.name, `${isNew ? 'added' : 'changed'} the backup destination`)
+      recordAudit(
+        caller,
+        'destination.save',
+        saved.name,
+        `${isNew ? 'added' : 'changed'} the backup destination`,
+      )
       return saved
     },
     removeDestination: async ({ name }, { caller }) => {

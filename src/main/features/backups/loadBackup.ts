@@ -61,27 +61,31 @@ export async function* loadBackup(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, LoadResult> {
   try {
-    return yield* withTransferProgress(`Loading ${backup.name}`, backup.bytes, async (progress): Promise<LoadResult> => {
-      const engine = await host.engine(signal)
-      await cleanUpScratch(engine, signal)
-      const data = progress.count(copies.read(backup, signal))
-      if (server === null) {
-        const files: ArchiveSummary = { count: 0, samples: new Map() }
-        await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
-        const holds = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
-        return { summary: holds, expected: [...new Set(files.samples.values())] }
-      }
-      const dump = { data, bytes: backup.bytes }
-      if (target === null)
-        return {
-          summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
-          expected: [],
+    return yield* withTransferProgress(
+      `Loading ${backup.name}`,
+      backup.bytes,
+      async (progress): Promise<LoadResult> => {
+        const engine = await host.engine(signal)
+        await cleanUpScratch(engine, signal)
+        const data = progress.count(copies.read(backup, signal))
+        if (server === null) {
+          const files: ArchiveSummary = { count: 0, samples: new Map() }
+          await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
+          const holds = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
+          return { summary: holds, expected: [...new Set(files.samples.values())] }
         }
-      const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
-      const volume = { name: target.volume, folder: mountAt }
-      const holds = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
-      return { summary: holds, expected: [{ path: marker, bytes: null }] }
-    })
+        const dump = { data, bytes: backup.bytes }
+        if (target === null)
+          return {
+            summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
+            expected: [],
+          }
+        const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
+        const volume = { name: target.volume, folder: mountAt }
+        const holds = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
+        return { summary: holds, expected: [{ path: marker, bytes: null }] }
+      },
+    )
   } catch (error) {
     throw explainLoadError(error, backup, (target?.folder ?? null) !== null)
   }

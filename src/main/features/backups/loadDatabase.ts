@@ -96,7 +96,11 @@ export async function loadDatabase(
   const post = (verb: string, query: Record<string, number> = {}): Promise<unknown> =>
     engineRequest(engine, { method: 'POST', path: `/containers/${id}/${verb}`, query, about }, signal)
   try {
-    const { folder, marker, dataMount, clientEnv } = await inspectServer(engine, { container: id, kind }, signal)
+    const { folder, marker, dataMount, clientEnv } = await inspectServer(
+      engine,
+      { container: id, kind },
+      signal,
+    )
     if (volume !== null && dataMount !== undefined && dataMount?.volume !== volume.name)
       throw new AppError(
         'engine.conflict',
@@ -106,7 +110,9 @@ export async function loadDatabase(
     if (tools.loadsFile) {
       const content = { kind: 'file', size: dump.bytes, read: () => data } as const
       const root = dataMount?.target ?? folder
-      const archive = createTarStream([{ path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content }])
+      const archive = createTarStream([
+        { path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content },
+      ])
       await putFiles(engine, { container: id, path: root, data: archive }, signal)
     }
     await post('start')
@@ -135,7 +141,8 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
 } {
   const { inheritedEnv, inheritsArgs, inheritedOptions, folderOption } = databaseTools[kind]
   // Without a volume, the image's default data folder is fine.
-  const names = volume === null || folderOption === null ? inheritedOptions : [...inheritedOptions, folderOption]
+  const names =
+    volume === null || folderOption === null ? inheritedOptions : [...inheritedOptions, folderOption]
   const pickOptions = (words: readonly string[]): string[] =>
     names.flatMap((name) => {
       if (kind === 'mongodb' && name !== folderOption) return words.includes(name) ? [name] : []

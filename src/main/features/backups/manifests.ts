@@ -30,7 +30,11 @@ export function writeManifest(
 }
 
 /** Errors: `backup.notFound`, `backup.damaged`, and any storage error. */
-export async function readManifest(storage: BackupStorage, path: string, signal: AbortSignal): Promise<BackupManifest> {
+export async function readManifest(
+  storage: BackupStorage,
+  path: string,
+  signal: AbortSignal,
+): Promise<BackupManifest> {
   if (!isManifestPath(path) || path.split('/').some((part) => part === '..'))
     throw new AppError('backup.notFound', `${path} is not the manifest of a backup.`)
   const chunks: Uint8Array[] = []
@@ -99,7 +103,13 @@ export async function canDecryptExistingBackups(
     const unreadable = (cause: unknown): AppError =>
       new AppError('backup.damaged', `${path} cannot be decrypted.`, { cause })
     try {
-      for await (const _ of cryptStream('decrypt', storage.read(path, signal), passphrase, unreadable, signal))
+      for await (const _ of cryptStream(
+        'decrypt',
+        storage.read(path, signal),
+        passphrase,
+        unreadable,
+        signal,
+      ))
         break
       return true
     } catch (error) {

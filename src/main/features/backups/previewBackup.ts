@@ -15,7 +15,10 @@ import type { BackupTools } from './tools.ts'
 const MAX_LISTED = 8
 
 /** Errors: `input.invalid` if there is nothing to back up. */
-export async function previewBackup(action: BackupAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+export async function previewBackup(
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
+): Promise<PreviewBody> {
   const plan = await readPlan(action, context)
   checkNotEmpty(plan)
   const { items } = plan

@@ -21,7 +21,10 @@ import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 import type { BackupTools } from './tools.ts'
 
 /** Errors: see `planRestore`. */
-export async function previewRestore(action: RestoreAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+export async function previewRestore(
+  action: RestoreAction,
+  context: ActionContext<BackupTools>,
+): Promise<PreviewBody> {
   const { tools, signal } = context
   const state = await tools.clusterState(signal)
   const plan = await planRestore(action, context)

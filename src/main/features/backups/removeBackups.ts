@@ -50,7 +50,10 @@ async function getRemovalWarnings(
   }
 }
 
-export async function previewRemoval(action: RemoveAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+export async function previewRemoval(
+  action: RemoveAction,
+  context: ActionContext<BackupTools>,
+): Promise<PreviewBody> {
   const subject = describeSelection(action)
   const destinations = [...new Set(action.copies.map(({ destination }) => destination))]
   const names = [...new Set(action.copies.map(({ name }) => name))]
@@ -63,7 +66,9 @@ export async function previewRemoval(action: RemoveAction, context: ActionContex
         'bad',
         `${pluralize(action.copies.length, 'backup')} of ${formatList(names)} ${action.copies.length === 1 ? 'is' : 'are'} deleted from ${formatList(destinations)}.`,
       ),
-      ...(await Promise.all(destinations.map((destination) => getRemovalWarnings(destination, action, context)))).flat(),
+      ...(
+        await Promise.all(destinations.map((destination) => getRemovalWarnings(destination, action, context)))
+      ).flat(),
       consequence('ok', 'The data in the cluster is not affected.'),
     ],
     confirm: `Remove ${subject}`,
@@ -73,7 +78,10 @@ export async function previewRemoval(action: RemoveAction, context: ActionContex
   }
 }
 
-export async function removeBackups(action: RemoveAction, { tools }: ActionContext<BackupTools>): Promise<AcceptedAction> {
+export async function removeBackups(
+  action: RemoveAction,
+  { tools }: ActionContext<BackupTools>,
+): Promise<AcceptedAction> {
   const subject = describeSelection(action)
   const destinations = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
     ([destination, copies]) => ({
@@ -94,7 +102,8 @@ export async function removeBackups(action: RemoveAction, { tools }: ActionConte
       run: (steps, signal) =>
         runBatch(
           destinations,
-          (done, all) => (done === all ? `Removed ${subject}` : `Removed from ${done} of ${all} destinations`),
+          (done, all) =>
+            done === all ? `Removed ${subject}` : `Removed from ${done} of ${all} destinations`,
           steps,
           signal,
         ),

@@ -178,7 +178,10 @@ it('needs confirmation to restart a database whose data is in an anonymous volum
 it('does not wait for a job to keep running after the restore', async () => {
   planFor(idleJob)
   vi.mocked(verifyRestore.verifyServicesStep).mockRestore()
-  const step = verifyRestore.verifyServicesStep(await planning.planRestore(action, context()), context().tools)
+  const step = verifyRestore.verifyServicesStep(
+    await planning.planRestore(action, context()),
+    context().tools,
+  )
   const tools = { engine: async () => fake.engine, state: () => ({ ...state, services: byId([idleJob]) }) }
   expect(await runToEnd(step.run(tools, signal))).toMatchObject({ state: 'done' })
 })

@@ -64,7 +64,10 @@ const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
 /** Nothing is changed before the first step. Errors: `data.atRisk`, and see `planRestore`. */
-export async function restoreBackup(action: RestoreAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+export async function restoreBackup(
+  action: RestoreAction,
+  context: ActionContext<BackupTools>,
+): Promise<AcceptedAction> {
   const { tools } = context
   const plan = await planRestore(action, context)
   const { volume, isInPlace, users } = plan
@@ -105,7 +108,11 @@ export async function restoreBackup(action: RestoreAction, context: ActionContex
   }
 }
 
-async function createMoveSteps(plan: RestorePlan, { stackFile }: RestoreAction, context: ActionContext): Promise<Step[]> {
+async function createMoveSteps(
+  plan: RestorePlan,
+  { stackFile }: RestoreAction,
+  context: ActionContext,
+): Promise<Step[]> {
   const { tools } = context
   const state = await tools.clusterState(context.signal)
   await tools.guardData?.(await otherVolumeChanges(plan, state, context))
@@ -196,7 +203,9 @@ class Restore {
     return { ...step, run: (tools, signal) => this.#startUnlessMixed(step.run(tools, signal)) }
   }
 
-  async *#startUnlessMixed(start: AsyncGenerator<StepProgress, Outcome>): AsyncGenerator<StepProgress, Outcome> {
+  async *#startUnlessMixed(
+    start: AsyncGenerator<StepProgress, Outcome>,
+  ): AsyncGenerator<StepProgress, Outcome> {
     if (!this.#mayBeMixed) return yield* start
     for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
     return { state: 'skipped', detail: 'The services stay stopped, because the share may be incomplete' }
@@ -401,8 +410,9 @@ class Restore {
       return { state: 'done', detail: '' }
     } catch (error) {
       const reason = errorMessage(error)
-      const [leftover = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`] =
-        this.leftovers()
+      const [
+        leftover = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`,
+      ] = this.leftovers()
       return { state: 'failed', detail: `${reason} ${leftover}` }
     } finally {
       if (staging !== null) releaseStaging(staging)

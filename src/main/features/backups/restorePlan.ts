@@ -226,7 +226,8 @@ async function planShare(
   context: Context,
 ): Promise<Pick<Target, 'users' | 'uses' | 'share' | 'mounted'>> {
   const share = { address: shareAddress(options) ?? name, volume: { driver, options } }
-  const isOnShare = (other: DriverConfig): boolean => ['same', 'within'].includes(compareLocations(share.volume, other))
+  const isOnShare = (other: DriverConfig): boolean =>
+    ['same', 'within'].includes(compareLocations(share.volume, other))
   let volumes: readonly Volume[] = []
   let unreachable: readonly string[] = []
   for await (const reading of readVolumes(context, false, context.signal)) {
@@ -262,7 +263,11 @@ async function planShare(
 const containerState = z.object({ State: z.object({ Status: text }) })
 
 /** A container that was created but never started has not mounted its volumes. */
-export async function hasStarted(engine: ActionContext['engine'], id: string, signal: AbortSignal): Promise<boolean> {
+export async function hasStarted(
+  engine: ActionContext['engine'],
+  id: string,
+  signal: AbortSignal,
+): Promise<boolean> {
   const about = 'a container'
   try {
     const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, signal)

@@ -5,7 +5,12 @@ import type { BackupManifest } from '../../../shared/model/backup.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { getVolumeLocation, type VolumeInstance, type ServiceMounts, type VolumeUsage } from '../storage/index.ts'
+import {
+  getVolumeLocation,
+  type VolumeInstance,
+  type ServiceMounts,
+  type VolumeUsage,
+} from '../storage/index.ts'
 
 const MOUNT_BY_HAND = 'Restore into a new volume without moving services, then mount it'
 
@@ -79,11 +84,16 @@ export function findVolumeInUse(
   const candidates = running.length > 0 || hidden.length > 0 ? running : eligible
   const [first] = candidates
   const location = first === undefined ? null : getVolumeLocation(first)
-  if (first !== undefined && location !== null && candidates.every((each) => getVolumeLocation(each) === location))
+  if (
+    first !== undefined &&
+    location !== null &&
+    candidates.every((each) => getVolumeLocation(each) === location)
+  )
     return first
   const atOrigin = candidates.find(({ node }) => node.hostname === origin)
   if (atOrigin !== undefined) return atOrigin
-  if (hidden.length > 0) throw refuse(`${volume} is in use on ${formatList(hidden)}, which cannot be reached.`)
+  if (hidden.length > 0)
+    throw refuse(`${volume} is in use on ${formatList(hidden)}, which cannot be reached.`)
   if (first === undefined)
     throw refuse(`No reachable node on which its services can run has the volume ${volume}.`)
   if (candidates.length === 1) return first

@@ -5,7 +5,13 @@ import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { ScopedBackups, StoredBackup } from './backupTypes.ts'
 import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
 import { finishBackup, isTestDue } from './finishBackup.ts'
-import { getInheritedFields, DAY_MS, findExpiredBackups, findProtectedBackups, findSizeDrops } from './retention.ts'
+import {
+  getInheritedFields,
+  DAY_MS,
+  findExpiredBackups,
+  findProtectedBackups,
+  findSizeDrops,
+} from './retention.ts'
 
 const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
 const days = (copies: Iterable<StoredBackup>): number[] =>
@@ -101,7 +107,9 @@ describe('a much smaller backup', () => {
   test('is any empty backup, but not a small change of small data', () => {
     const small = () => new History().run(1, 'a', 1, { bytes: 4000 })
     expect(findSizeDrops(small().run(1, 'a', 1, SMALL).series)).toEqual([])
-    expect(days(findProtectedBackups(small().run(2, 'a', 1, { bytes: 3600, empty: true }).series))).toEqual([1])
+    expect(days(findProtectedBackups(small().run(2, 'a', 1, { bytes: 3600, empty: true }).series))).toEqual([
+      1,
+    ])
     const alwaysEmpty = new History().run(3, 'a', 1, { empty: true })
     expect(findSizeDrops(alwaysEmpty.series)).toMatchObject([{ full: null }])
     expect(findSizeDrops(alwaysEmpty.accept().run(2, 'a', 1, { empty: true }).series)).toEqual([])

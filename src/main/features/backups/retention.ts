@@ -1,6 +1,11 @@
 // Decides which backups may be deleted, and which are suspiciously small. Pure.
 // A series is the backups of one swarm and data id at one destination, newest first.
-import { isUsable, type BackupManifest, type RestoreTest, type RetentionPolicy } from '../../../shared/model/backup.ts'
+import {
+  isUsable,
+  type BackupManifest,
+  type RestoreTest,
+  type RetentionPolicy,
+} from '../../../shared/model/backup.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { isLegacy } from './identity.ts'
 
@@ -61,7 +66,10 @@ export function findExpiredBackups(
   now: Date,
 ): StoredBackup[] {
   // The first small backup is kept too: it is the evidence of the drop.
-  const spared = new Set([...findProtectedBackups(series), ...findSizeDrops(series).map(({ small }) => small)])
+  const spared = new Set([
+    ...findProtectedBackups(series),
+    ...findSizeDrops(series).map(({ small }) => small),
+  ])
   const lastPassed = series.find((backup) => isUsable(backup) && backup.tested !== undefined)
   if (lastPassed !== undefined && latestTest(series)?.passed === false) spared.add(lastPassed)
   const cutoff = now.getTime() - keep.days * DAY_MS
@@ -69,7 +77,8 @@ export function findExpiredBackups(
   let usable = 0
   for (const backup of series) {
     if (isLegacy(backup) || backup.ruleId !== ruleId) continue
-    if (usable >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !spared.has(backup)) expired.push(backup)
+    if (usable >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !spared.has(backup))
+      expired.push(backup)
     // Backups from a clock that was ahead must not displace newer ones.
     if (isUsable(backup) && Date.parse(backup.createdAt) <= now.getTime()) usable += 1
   }

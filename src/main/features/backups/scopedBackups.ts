@@ -91,7 +91,9 @@ export function createScopedBackups(
       const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
       // If another run overlapped, the new backup is not the newest of its series.
-      const expired = findExpiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path)
+      const expired = findExpiredBackups(series, ruleId, keep, now()).filter(
+        ({ path }) => path !== added.path,
+      )
       await store.remove(expired, signal)
       return expired
     },
@@ -103,7 +105,11 @@ export function createScopedBackups(
       const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS)
       try {
         await checkAccess(backup, signal)
-        await store.updateManifest(backup, { tested, ...(isEmptySummary(tested.detail) ? { empty: true } : {}) }, signal)
+        await store.updateManifest(
+          backup,
+          { tested, ...(isEmptySummary(tested.detail) ? { empty: true } : {}) },
+          signal,
+        )
       } catch (error) {
         log('warn', 'The result of a restore could not be recorded', {
           path: backup.path,

@@ -41,11 +41,17 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
 export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'leftover backup containers'
   const query = { all: true, filters: { label: [scratchLabel] } }
-  const found = parseList(await requestJson(engine, { path: '/containers/json', query, about }, signal), about)
-  for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(containerRecord, each, about))) {
+  const found = parseList(
+    await requestJson(engine, { path: '/containers/json', query, about }, signal),
+    about,
+  )
+  for (const { Id, Created, State, Labels } of found.map((each) =>
+    parseRecord(containerRecord, each, about),
+  )) {
     if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
     if (State === 'running' && uninterruptibleLabel in Labels) continue
-    for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean)) await unpauseContainer(engine, id, signal)
+    for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean))
+      await unpauseContainer(engine, id, signal)
     await removeContainer(engine, Id, signal)
   }
 }
@@ -62,5 +68,7 @@ const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpaus
   }
 }
 /** Docker freezes the container's processes and suspends its health checks. */
-export const pauseContainer = (engine: Engine, id: string, signal: AbortSignal) => setPauseState(engine, id, 'pause', signal)
-export const unpauseContainer = (engine: Engine, id: string, signal: AbortSignal) => setPauseState(engine, id, 'unpause', signal)
+export const pauseContainer = (engine: Engine, id: string, signal: AbortSignal) =>
+  setPauseState(engine, id, 'pause', signal)
+export const unpauseContainer = (engine: Engine, id: string, signal: AbortSignal) =>
+  setPauseState(engine, id, 'unpause', signal)

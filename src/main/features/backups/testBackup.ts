@@ -33,7 +33,8 @@ export async function planTest(
       ? await findNewestBackup(destination, name, { tools, signal })
       : await tools.copies.find({ destination, path }, signal)
   const service = [...state.services.values()].find((each) => each.name === backup.service)
-  const server = backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, { engine, signal })
+  const server =
+    backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, { engine, signal })
   const ready = [...state.nodes.values()]
     .filter((each) => each.state === 'ready')
     .toSorted((a, b) => Number(b.hostname === backup.node) - Number(a.hostname === backup.node))
@@ -52,7 +53,10 @@ async function findNewestBackup(
   throw new AppError('backup.notFound', `There is no backup of ${name} at ${destination}.`)
 }
 
-export async function previewTest(action: TestAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+export async function previewTest(
+  action: TestAction,
+  context: ActionContext<BackupTools>,
+): Promise<PreviewBody> {
   const { backup, server, node } = await planTest(action, context)
   const subject = `the backup of ${backup.name}`
   return {
@@ -95,7 +99,10 @@ export async function* runTest(
 }
 
 /** Errors: `backup.notFound`, destination errors. */
-export async function testBackup(action: TestAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+export async function testBackup(
+  action: TestAction,
+  context: ActionContext<BackupTools>,
+): Promise<AcceptedAction> {
   const { tools } = context
   const plan = await planTest(action, context)
   const { backup, node } = plan

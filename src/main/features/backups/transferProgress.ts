@@ -45,7 +45,10 @@ export async function* withTransferProgress<T>(
   result.catch(() => {})
   let lastDetail = ''
   while (!finished.signal.aborted) {
-    const amount = totalBytes === null ? formatPreciseBytes(bytes) : `${formatPreciseBytes(bytes)} of ${formatPreciseBytes(totalBytes)}`
+    const amount =
+      totalBytes === null
+        ? formatPreciseBytes(bytes)
+        : `${formatPreciseBytes(bytes)} of ${formatPreciseBytes(totalBytes)}`
     const detail = status ?? (bytes === 0 ? label : `${label}: ${amount}`)
     if (detail !== lastDetail) yield { detail }
     lastDetail = detail

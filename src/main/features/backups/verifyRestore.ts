@@ -86,20 +86,26 @@ export async function verifyRunningServer(
     [...state.tasks.values()].find(
       ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
     ) ?? {}
-  if (nodeId === null || containerId === null || (await checkReachability(tools, nodeId, signal)).kind !== 'reached')
+  if (
+    nodeId === null ||
+    containerId === null ||
+    (await checkReachability(tools, nodeId, signal)).kind !== 'reached'
+  )
     return
   const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
-  await checkDataFiles(engine, { container: containerId, kind: backup.kind, name: service.name }, signal).catch(
-    (error: unknown) => {
-      // A server that does not respond may be the reason for the restore. It is checked again at the end.
-      if (
-        error instanceof AppError &&
-        error.code === 'engine.conflict' &&
-        !/is not running/.test(error.message)
-      )
-        throw error
-    },
-  )
+  await checkDataFiles(
+    engine,
+    { container: containerId, kind: backup.kind, name: service.name },
+    signal,
+  ).catch((error: unknown) => {
+    // A server that does not respond may be the reason for the restore. It is checked again at the end.
+    if (
+      error instanceof AppError &&
+      error.code === 'engine.conflict' &&
+      !/is not running/.test(error.message)
+    )
+      throw error
+  })
 }
 
 /** The last step of a restore that stops or moves services. */
@@ -145,8 +151,9 @@ async function* verifyService(
   const names = { service: () => undefined, nodeName: () => undefined }
   let reason = 'it has no running task'
   for (;;) {
-    const tasks = (yield* retryRequest(steps, signal, (engine, limit) => readTasks(engine, filters, names, limit)))
-      ?.value
+    const tasks = (yield* retryRequest(steps, signal, (engine, limit) =>
+      readTasks(engine, filters, names, limit),
+    ))?.value
     if (tasks === undefined) return null
     const running = tasks.filter(({ state }) => state === 'running')
     const isSettled = running.length > 0 && running.length === tasks.length
@@ -193,7 +200,8 @@ async function verifyContainer(
     if (plan.share === null) continue
     // A node can have a different volume with the same name.
     const found = await inspectVolume(engine, use.volume, signal)
-    const relation = found && compareLocations(plan.share.volume, { driver: found.Driver, options: found.Options })
+    const relation =
+      found && compareLocations(plan.share.volume, { driver: found.Driver, options: found.Options })
     if (relation !== 'same' && relation !== 'within')
       throw dataNotUsedError(service, `${use.volume} on ${hostname} is not on ${plan.share.address}`, plan)
   }
@@ -223,7 +231,11 @@ export function findMountProblem(
   return `it reads ${folder} from ${source} at ${dataMount.target}`
 }
 
-const dataNotUsedError = ({ name }: Service, reason: string, { node, share, volume }: RestorePlan): AppError =>
+const dataNotUsedError = (
+  { name }: Service,
+  reason: string,
+  { node, share, volume }: RestorePlan,
+): AppError =>
   new AppError('operation.failed', `${name} does not use the restored data: ${reason}.`, {
     hint: `Check the tasks and mounts of ${name}. It must mount ${share === null ? `${volume} and run on ${node.hostname}` : share.address}.`,
   })

@@ -126,7 +126,11 @@ async function* requestArchive(
 ): AsyncGenerator<Uint8Array> {
   const about = `the files of ${volume}`
   const query = { path: `/${ARCHIVE_ROOT}` }
-  const archive = await requestStream(engine, { path: `/containers/${helperId}/archive`, query, about }, signal)
+  const archive = await requestStream(
+    engine,
+    { path: `/containers/${helperId}/archive`, query, about },
+    signal,
+  )
   try {
     for await (const chunk of archive) if (Buffer.isBuffer(chunk)) yield chunk
   } catch (error) {
@@ -168,7 +172,11 @@ export async function writeFiles(
   { data, logins }: { readonly data: AsyncIterable<Uint8Array>; readonly logins: RegistryAuthProvider },
   signal: AbortSignal,
 ): Promise<void> {
-  const helperId = await createHelperContainer(engine, { volume, readOnly: false, paused: [], logins }, signal)
+  const helperId = await createHelperContainer(
+    engine,
+    { volume, readOnly: false, paused: [], logins },
+    signal,
+  )
   try {
     await putFiles(engine, { container: helperId, path: '/', data }, signal)
   } finally {
@@ -235,7 +243,12 @@ export async function createHelperContainer(
     Labels: scratchLabels(paused),
     HostConfig: { NetworkMode: 'none', Mounts: volume === null ? [] : [mount] },
   }
-  return createContainer(engine, body, { about: `volume ${volume ?? ''}`, logins, name: scratchName() }, signal)
+  return createContainer(
+    engine,
+    body,
+    { about: `volume ${volume ?? ''}`, logins, name: scratchName() },
+    signal,
+  )
 }
 
 const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size: numberOrZero })

@@ -1,6 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { keysWith, createTestSwarm, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
+import {
+  keysWith,
+  createTestSwarm,
+  preview,
+  run,
+  texts,
+  updates,
+} from '../../../testing/cluster/swarmActionFixture.ts'
 import {
   managerNode,
   nextUnlockKey,

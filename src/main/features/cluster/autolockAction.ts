@@ -103,7 +103,8 @@ async function releaseKey(
   signal: AbortSignal,
 ): Promise<string | null> {
   const reason = await findReasonToKeepKey(engine, signal)
-  if (reason !== null) return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
+  if (reason !== null)
+    return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
   // Delete it even if this process cannot decrypt it, such as a key saved by the desktop app in browser mode.
   await unlockKeys.retire(swarmId)
   return null

@@ -12,7 +12,13 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { isAvailableManager } from '../nodes/index.ts'
 import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupGuard.ts'
-import { isActiveManager, createRejoinCheck, inspectWithRetry, stopOnAbort, waitForMembership } from './restartChecks.ts'
+import {
+  isActiveManager,
+  createRejoinCheck,
+  inspectWithRetry,
+  stopOnAbort,
+  waitForMembership,
+} from './restartChecks.ts'
 import { createOverlayRepair } from './overlayRepair.ts'
 import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/offlineJob.ts'
 import type { EngineService } from './raftState/engineService.ts'
@@ -68,7 +74,9 @@ export function backupSteps(
       assertCanBackUp(node, remaining, context.consent)
       inspected = { ...machine, service }
       const quorumText =
-        remaining.managers === 1 ? 'the only manager' : `${remaining.answering} of ${remaining.managers} managers stay up`
+        remaining.managers === 1
+          ? 'the only manager'
+          : `${remaining.answering} of ${remaining.managers} managers stay up`
       return { state: 'done', detail: `${formatPreciseBytes(stateBytes)} to copy; ${quorumText}` }
     },
   }
@@ -139,7 +147,11 @@ export function backupSteps(
         autolock: context.autolock,
         at: copiedAt,
       }
-      const bytes = downloadArchive(workDir, 'archive', archive, { counter, signal, limitMs: RECONNECT_TIMEOUT_MS })
+      const bytes = downloadArchive(workDir, 'archive', archive, {
+        counter,
+        signal,
+        limitMs: RECONNECT_TIMEOUT_MS,
+      })
       const adding = backups.add(facts, bytes, signal)
       saved = yield* reportProgress(adding, { counter, total: archive.bytes, verb: 'Downloaded' }, signal)
       if (context.key !== '') await backupKeys.save(saved, context.key)
@@ -166,7 +178,16 @@ export function backupSteps(
     stopped: () => (wasStopped ? inspected : null),
     mayStop: async (tools, signal) => context.consent || (await readRemainingQuorum(tools, signal)).holds,
   })
-  const steps = [check, stop, copy, start, rejoin, download, cleanUp, ...(context.key === '' ? [] : [overlays.step])]
+  const steps = [
+    check,
+    stop,
+    copy,
+    start,
+    rejoin,
+    download,
+    cleanUp,
+    ...(context.key === '' ? [] : [overlays.step]),
+  ]
   return {
     steps: steps.map((step) => ({
       ...step,
@@ -232,7 +253,12 @@ async function probeManagers(
   return Promise.all(
     nodes.map(async (node) => {
       const { id, manager } = node
-      if (id === except || manager === null || !isAvailableManager(node) || (await isParticipating(id, tools, signal)))
+      if (
+        id === except ||
+        manager === null ||
+        !isAvailableManager(node) ||
+        (await isParticipating(id, tools, signal))
+      )
         return node
       return { ...node, manager: { ...manager, reachability: 'unreachable' as const } }
     }),

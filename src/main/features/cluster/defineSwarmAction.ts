@@ -11,7 +11,11 @@ export const defineSwarmAction = <Kind extends ActionKind>(
   preview: (request, context) => definition.preview(request, context).catch(rethrow),
   run: async (request, context) => {
     const accepted = await definition.run(request, context).catch(rethrow)
-    return { ...accepted, warnings: accepted.warnings.map(redactSwarmSecrets), follow: scrubFollow(accepted.follow) }
+    return {
+      ...accepted,
+      warnings: accepted.warnings.map(redactSwarmSecrets),
+      follow: scrubFollow(accepted.follow),
+    }
   },
 })
 

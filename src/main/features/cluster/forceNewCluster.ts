@@ -18,7 +18,10 @@ export async function forceNew(
   const { steps, closing, leftovers } = forceNewSteps({ survivor, advertise: action.advertiseAddr }, tools)
   return {
     target: { kind: 'cluster', id: survivor.standing.swarmId, name: tools.connection.name },
-    follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal) },
+    follow: {
+      kind: 'steps',
+      run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal),
+    },
     warnings: [],
     undo: null,
     leftovers,

@@ -36,7 +36,10 @@ export function addressesOf(
 }
 
 export function forceNewSteps(
-  { survivor, advertise: requested }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
+  {
+    survivor,
+    advertise: requested,
+  }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
   { connectedHost }: Pick<ActionTools, 'connectedHost'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { standing, machine, key, outside } = survivor

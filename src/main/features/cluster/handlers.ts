@@ -69,5 +69,6 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
 
 /** A join token or unlock key gives full control, so a read-only connection must not reveal them. */
 function assertSecretsAllowed({ name, readOnly }: Connection, subject: string): void {
-  if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only, so ${subject} not available.`)
+  if (readOnly)
+    throw new AppError('connection.readOnly', `${name} is read-only, so ${subject} not available.`)
 }

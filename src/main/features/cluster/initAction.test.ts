@@ -43,7 +43,9 @@ describe('creating a swarm', () => {
   })
 
   it('is rejected on a manager that is waiting for a leader', async () => {
-    const swarm = await createTestSwarm({ intercept: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
+    const swarm = await createTestSwarm({
+      intercept: ({ path }) => (path === '/info' ? { body: leaderless } : undefined),
+    })
     await expect(run(swarm, init)).rejects.toMatchObject({ message: 'node1 is already in a swarm.' })
   })
 

@@ -67,7 +67,10 @@ describe('joining a swarm', () => {
     const swarm = await createTestSwarm({ state: 'inactive' })
     const shortened: ActionInput = { ...join, joinToken: 'SWMTKN-1-…' }
     await expect(run(swarm, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
-    await expect(preview(swarm, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
+    await expect(preview(swarm, shortened)).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'joinToken',
+    })
     expect(swarm.postsTo('/swarm/join')).toEqual([])
   })
 

@@ -72,7 +72,11 @@ type JoinStatus =
 
 const retryingDetail = 'Docker is still trying to join'
 
-function evaluateJoin(membership: SwarmMembership, managers: readonly string[], isTimedOut: boolean): JoinStatus {
+function evaluateJoin(
+  membership: SwarmMembership,
+  managers: readonly string[],
+  isTimedOut: boolean,
+): JoinStatus {
   const { state, nodeId, name, error } = membership
   if (state === 'active' && nodeId !== null) return { kind: 'in', detail: describeMembership(membership) }
   if (state !== 'pending') {
@@ -81,7 +85,8 @@ function evaluateJoin(membership: SwarmMembership, managers: readonly string[], 
       error: toJoinError(error || 'Docker stopped trying without giving a reason', managers),
     }
   }
-  if (!isTimedOut) return { kind: 'waiting', detail: error === '' ? retryingDetail : `Docker reports: ${error}` }
+  if (!isTimedOut)
+    return { kind: 'waiting', detail: error === '' ? retryingDetail : `Docker reports: ${error}` }
   if (error !== '') return { kind: 'out', error: createJoinTimeoutError(membership, JOIN_TIMEOUT_MS) }
   return {
     kind: 'out',
@@ -147,5 +152,7 @@ async function rollBack(engine: Engine | null): Promise<boolean> {
 function withRollbackNote(error: AppError): unknown {
   const { code, message, hint, details } = error
   const fullMessage = `${message} The attempt was rolled back, and the node is not in a swarm.`
-  return withoutSecrets(new AppError(code, fullMessage, { hint, ...(details === undefined ? {} : { details }) }))
+  return withoutSecrets(
+    new AppError(code, fullMessage, { hint, ...(details === undefined ? {} : { details }) }),
+  )
 }

@@ -4,7 +4,12 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { autolockOffError, unreachableManagers, describeOldKeyUsers, type AutolockAction } from './autolockAction.ts'
+import {
+  autolockOffError,
+  unreachableManagers,
+  describeOldKeyUsers,
+  type AutolockAction,
+} from './autolockAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 import type { RotateTokenAction } from './rotateTokenAction.ts'

@@ -3,7 +3,13 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { keysWith, createTestSwarm, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
+import {
+  keysWith,
+  createTestSwarm,
+  preview,
+  run,
+  texts,
+} from '../../../testing/cluster/swarmActionFixture.ts'
 import { managerNode, workerNode } from '../../../testing/engine/swarmObjects.ts'
 
 afterEach(() => void vi.useRealTimers())
@@ -122,7 +128,9 @@ describe('leaving a swarm', () => {
       status: 500,
       body: { message: 'rpc error: code = Unknown desc = The swarm does not have a leader.' },
     }
-    const swarm = await createTestSwarm({ intercept: ({ path }) => (path === '/nodes' ? noLeader : undefined) })
+    const swarm = await createTestSwarm({
+      intercept: ({ path }) => (path === '/nodes' ? noLeader : undefined),
+    })
     await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
     expect((await preview(swarm, leave(true))).typedName).toBe('prod')
   })

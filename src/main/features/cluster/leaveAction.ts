@@ -36,7 +36,11 @@ export const requiresTypedName = (impact: LeaveImpact): boolean =>
   impact.kind === 'swarm' || impact.kind === 'unknown' || losesQuorum(impact)
 
 /** A manager that leaves without being demoted still counts toward the total. */
-export async function readLeaveImpact(engine: Engine, membership: SwarmMembership, signal: AbortSignal): Promise<LeaveImpact> {
+export async function readLeaveImpact(
+  engine: Engine,
+  membership: SwarmMembership,
+  signal: AbortSignal,
+): Promise<LeaveImpact> {
   if (membership.state === 'locked') return { kind: 'unknown' }
   if (!membership.manager) return { kind: 'worker' }
   try {
@@ -77,7 +81,8 @@ export async function runLeave(
   const impact = await readLeaveImpact(engine, membership, signal)
   if (!action.force) assertSafeToLeave(membership, impact)
   // For REST callers, `force` is enough. For the UI, check again, since the impact may differ from the preview.
-  if (requiresTypedName(impact) && caller.via !== 'rest') assertNameTyped(membership, impact, action, connection.name)
+  if (requiresTypedName(impact) && caller.via !== 'rest')
+    assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)
   const { swarmId } = membership
   // This may be a restored copy. The original swarm has the same ID and still needs the key.
@@ -117,7 +122,12 @@ async function leaveWithTimeout(
 export const notInSwarmError = ({ name }: SwarmMembership): AppError =>
   new AppError('swarm.none', `${name} is not part of a swarm.`, { hint: 'There is nothing to leave.' })
 
-function assertNameTyped({ name }: SwarmMembership, impact: LeaveImpact, { typedName }: LeaveAction, expectedName: string): void {
+function assertNameTyped(
+  { name }: SwarmMembership,
+  impact: LeaveImpact,
+  { typedName }: LeaveAction,
+  expectedName: string,
+): void {
   if (typedName?.trim() === expectedName) return
   const cost = losesQuorum(impact)
     ? `The swarm loses quorum without ${name}`

@@ -9,7 +9,15 @@ import { parseList } from '../../core/docker/fieldSchemas.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
-import { assertSafeToLeave, notInSwarmError, losesQuorum, readLeaveImpact, requiresTypedName, type LeaveAction, type LeaveImpact } from './leaveAction.ts'
+import {
+  assertSafeToLeave,
+  notInSwarmError,
+  losesQuorum,
+  readLeaveImpact,
+  requiresTypedName,
+  type LeaveAction,
+  type LeaveImpact,
+} from './leaveAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 /** Less detail is available on a worker, a locked manager or without a leader. Throws as the action does. */
@@ -150,7 +158,11 @@ async function deletedObjectConsequences(
 }
 
 /** Counts containers instead of tasks, because that also works on workers and locked managers. */
-async function taskConsequences(engine: Engine, deletesSwarm: boolean, signal: AbortSignal): Promise<Consequence[]> {
+async function taskConsequences(
+  engine: Engine,
+  deletesSwarm: boolean,
+  signal: AbortSignal,
+): Promise<Consequence[]> {
   const query = { filters: { label: ['com.docker.swarm.task.id'] } }
   const raw = await requestJson(engine, { path: '/containers/json', query, about: 'its containers' }, signal)
   const count = parseList(raw, 'its containers').length

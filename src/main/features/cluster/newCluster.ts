@@ -65,10 +65,14 @@ export async function* startNewCluster(
       await initSwarm(docker, options, deadline)
     } catch (error) {
       if (!deadline.aborted) throw error
-      throw new AppError('timeout', `${name} did not become the only manager within ${INIT_TIMEOUT_MS / 1000} s.`, {
-        hint: 'Check the Docker log on the node.',
-        cause: error,
-      })
+      throw new AppError(
+        'timeout',
+        `${name} did not become the only manager within ${INIT_TIMEOUT_MS / 1000} s.`,
+        {
+          hint: 'Check the Docker log on the node.',
+          cause: error,
+        },
+      )
     }
   }
   yield { detail: `Forcing a new cluster on ${name}` }
@@ -115,7 +119,13 @@ export async function* waitForLeadership(
   { name, engine }: Pick<NewClusterOptions, 'name' | 'engine'>,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, ClusterSummary> {
-  const membership = yield* waitForMembership(isActiveManager, { engine, name, key: '', signal, timeoutMs: LEADER_TIMEOUT_MS })
+  const membership = yield* waitForMembership(isActiveManager, {
+    engine,
+    name,
+    key: '',
+    signal,
+    timeoutMs: LEADER_TIMEOUT_MS,
+  })
   const lacking = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
     signal,
     limitMs: LEADER_TIMEOUT_MS,

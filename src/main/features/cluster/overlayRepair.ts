@@ -71,7 +71,13 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
       failure = error
     }
     try {
-      yield* waitForMembership(createRejoinCheck(), { engine, name, key, signal, timeoutMs: REJOIN_TIMEOUT_MS })
+      yield* waitForMembership(createRejoinCheck(), {
+        engine,
+        name,
+        key,
+        signal,
+        timeoutMs: REJOIN_TIMEOUT_MS,
+      })
     } catch (error) {
       throw failure ?? error
     }

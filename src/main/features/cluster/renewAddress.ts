@@ -21,7 +21,12 @@ import { readMembership } from '../../core/docker/membership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { changeRoleWithRetry, describeRoleEffects } from '../nodes/index.ts'
-import { removeRedirectScript, addRedirectScript, redirectCommand, REDIRECT_TTL_SECONDS } from './addressRedirect.ts'
+import {
+  removeRedirectScript,
+  addRedirectScript,
+  redirectCommand,
+  REDIRECT_TTL_SECONDS,
+} from './addressRedirect.ts'
 import { type RenewContext, readRenewContext, type RenewAction } from './renewContext.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -197,7 +202,9 @@ function renewSteps(
       const outcome = yield* changeRole(helperTools, manager, 'manager', signal)
       if (outcome.state !== 'done') return outcome
       progress.demoted = false
-      const seen = yield* retryRequest(helperTools, signal, (engine, limit) => getNode(engine, manager.id, limit))
+      const seen = yield* retryRequest(helperTools, signal, (engine, limit) =>
+        getNode(engine, manager.id, limit),
+      )
       const raftAddress = seen?.value.manager?.address ?? ''
       if (!progress.isWorker) return { state: 'done', detail: 'It stays a manager, at its old address' }
       if (hostOf(raftAddress) !== hostOf(old.now)) {
@@ -212,7 +219,8 @@ function renewSteps(
     always: true,
     async *run(tools, signal) {
       if (!progress.raised) return { state: 'skipped', detail: 'It is still a worker' }
-      if (progress.demoted) return { state: 'skipped', detail: 'It is now the only manager, so it was not demoted' }
+      if (progress.demoted)
+        return { state: 'skipped', detail: 'It is now the only manager, so it was not demoted' }
       const outcome = yield* changeRole(toolsFor(manager.id, tools), helper, 'worker', signal)
       if (outcome.state === 'done') progress.raised = false
       return outcome
@@ -232,7 +240,9 @@ function renewSteps(
     },
   }
   return {
-    steps: isTemporary ? [addRedirect, promoteHelper, demote, promote, demoteHelper, removeRedirect] : [demote, promote],
+    steps: isTemporary
+      ? [addRedirect, promoteHelper, demote, promote, demoteHelper, removeRedirect]
+      : [demote, promote],
     leftovers: () => {
       if (progress.demoted)
         return [
@@ -284,9 +294,13 @@ async function* changeRole(
   const limit = AbortSignal.timeout(ROLE_TIMEOUT_MS)
   const ended = yield* watch(tools, AbortSignal.any([signal, limit]), followRole(node.id, role, false))
   if (ended === null && !signal.aborted) {
-    throw new AppError('timeout', `${node.hostname} did not become a ${role} within ${ROLE_TIMEOUT_MS / 1000} s.`, {
-      hint: 'Check that the two nodes can reach each other on 2377/tcp, then try again.',
-    })
+    throw new AppError(
+      'timeout',
+      `${node.hostname} did not become a ${role} within ${ROLE_TIMEOUT_MS / 1000} s.`,
+      {
+        hint: 'Check that the two nodes can reach each other on 2377/tcp, then try again.',
+      },
+    )
   }
   if (ended === null) return { state: 'stopped' }
   return { state: ended.state === 'converged' ? 'done' : 'superseded', detail: ended.detail }

@@ -82,7 +82,10 @@ export async function readRenewContext(
     if (!isTemporary) return null
     try {
       const shell = await (await tools.nodeHost(id, signal)).shell(signal)
-      const { code } = await shell.run(`command -v ${iptablesBinary(old?.told ?? '')}`, { signal, asRoot: true })
+      const { code } = await shell.run(`command -v ${iptablesBinary(old?.told ?? '')}`, {
+        signal,
+        asRoot: true,
+      })
       return code === 0 ? null : 'iptables is not installed.'
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error

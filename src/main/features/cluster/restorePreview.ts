@@ -5,7 +5,12 @@ import type { Backup } from '../../../shared/model/swarm.ts'
 import { readArchiveCertificate } from './backups/archiveCertificate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { TRIAL_SECONDS } from './raftState/jobScript.ts'
-import { isExpired, inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+import {
+  isExpired,
+  inspectRaftNode,
+  requireDockerService,
+  type RaftMachine,
+} from './raftState/inspectNode.ts'
 import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
@@ -41,7 +46,9 @@ export async function restorePreview(
     title: `Restore ${backup.connectionName} on ${name}?`,
     intro: `${name} becomes the only manager of that swarm, as it was on ${formatUtcTime(backup.at)}.`,
     consequences: [
-      ...(runningSwarmSource === null ? [dataLossConsequence] : testRestoreConsequences(name, runningSwarmSource)),
+      ...(runningSwarmSource === null
+        ? [dataLossConsequence]
+        : testRestoreConsequences(name, runningSwarmSource)),
       currentStateConsequence(standing, machine, backup),
       ...(runningSwarmSource === null ? otherNodeConsequences(advertise, backup) : []),
       ...(await expiryConsequences(backup, tools, signal)),

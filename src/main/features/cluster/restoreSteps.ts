@@ -52,7 +52,13 @@ export function restoreSteps(
   { backup, standing, key, advertise: requested }: RestoreContext,
   tools: Pick<
     ClusterTools,
-    'connection' | 'connectedHost' | 'backups' | 'backupKeys' | 'unlockKeys' | 'otherConnections' | 'findManagerWithLeader'
+    | 'connection'
+    | 'connectedHost'
+    | 'backups'
+    | 'backupKeys'
+    | 'unlockKeys'
+    | 'otherConnections'
+    | 'findManagerWithLeader'
   >,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { connectedHost, backups } = tools
@@ -91,7 +97,10 @@ export function restoreSteps(
       const target = { backup, standing, advertise }
       const runningSwarmSource = await findRunningSwarm(target, await engine(signal), tools, signal)
       checkResult = { machine, service, advertise, runningSwarmSource }
-      return { state: 'done', detail: `${formatPreciseBytes(unpacked)}; the node will advertise ${advertise}` }
+      return {
+        state: 'done',
+        detail: `${formatPreciseBytes(unpacked)}; the node will advertise ${advertise}`,
+      }
     },
   }
   const send: Step = {
@@ -174,7 +183,8 @@ export function restoreSteps(
     always: true,
     async *run(_, signal) {
       const undone = replaced || job.isPending ? yield* rollBackUnlessLeader(signal) : 'Nothing was changed'
-      if (isLeader && adapted?.locked === true) yield* waitForKeyEncryption(shell, getCheckResult().machine.rootDir, name, signal)
+      if (isLeader && adapted?.locked === true)
+        yield* waitForKeyEncryption(shell, getCheckResult().machine.rootDir, name, signal)
       const isGone = yield* job.close(signal)
       return {
         state: 'done',
@@ -225,7 +235,11 @@ export function restoreSteps(
 export async function* saveRestoredKey(
   backup: Pick<Backup, 'id' | 'swarmId'>,
   key: string,
-  { backupKeys, unlockKeys, otherConnections }: Pick<ClusterTools, 'backupKeys' | 'unlockKeys' | 'otherConnections'>,
+  {
+    backupKeys,
+    unlockKeys,
+    otherConnections,
+  }: Pick<ClusterTools, 'backupKeys' | 'unlockKeys' | 'otherConnections'>,
 ): AsyncGenerator<StepProgress> {
   if (backupKeys.get(backup) === null) return
   try {

@@ -41,7 +41,10 @@ export async function restore(
   )
   return {
     target: { kind: 'cluster', id: backup.swarmId, name: tools.connection.name },
-    follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal) },
+    follow: {
+      kind: 'steps',
+      run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal),
+    },
     warnings: [],
     undo: null,
     leftovers,

@@ -29,14 +29,22 @@ interface Scenario {
 
 async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm }: Scenario) {
   Object.assign(prod, other)
-  const standing = { ...(await readMembership(target.engine, signal)), engineId: same === true ? '' : 'spare' }
+  const standing = {
+    ...(await readMembership(target.engine, signal)),
+    engineId: same === true ? '' : 'spare',
+  }
   const { unlockKeys } = toolsWith({})
   const tools = toolsWith({
     otherConnections: () => [{ name: 'prod', engine: other === null ? null : prod.engine }],
     findManagerWithLeader: async () => manager ?? null,
     unlockKeys: { ...unlockKeys, lastSwarm: () => lastSwarm ?? null },
   })
-  return findRunningSwarm({ backup: { swarmId: 'swarm1' }, standing, advertise }, target.engine, tools, signal)
+  return findRunningSwarm(
+    { backup: { swarmId: 'swarm1' }, standing, advertise },
+    target.engine,
+    tools,
+    signal,
+  )
 }
 
 it('detects the running swarm through another connection and allows a restore on a spare server', async () => {

@@ -47,7 +47,11 @@ describe('changing the settings', () => {
       Orchestration: { TaskHistoryRetentionLimit: 9 },
       Dispatcher: { HeartbeatPeriod: 7e9 },
     })
-    const both: ActionInput = { kind: 'swarm.settings', settings: { ...initial, taskHistory: 2 }, from: initial }
+    const both: ActionInput = {
+      kind: 'swarm.settings',
+      settings: { ...initial, taskHistory: 2 },
+      from: initial,
+    }
     const expectedError = {
       code: 'engine.conflict',
       message: 'The task history changed meanwhile: it was 5 when you looked and is 9 now.',
@@ -106,7 +110,9 @@ describe('changing the settings', () => {
   })
 
   it('offers no undo if the previous value is out of range', async () => {
-    const swarm = await createTestSwarm({ spec: { ...startingSpec(), Dispatcher: { HeartbeatPeriod: 1000 } } })
+    const swarm = await createTestSwarm({
+      spec: { ...startingSpec(), Dispatcher: { HeartbeatPeriod: 1000 } },
+    })
     const from = { ...initial, heartbeatSeconds: 1e-6 }
     const accepted = await run(swarm, {
       kind: 'swarm.settings',
@@ -141,9 +147,9 @@ describe('changing the settings', () => {
         detail: 'Previously 90 days. Each node keeps its current certificate until the next renewal.',
       },
     ])
-    expect(texts(await preview(swarm, { kind: 'swarm.settings', settings: initial, from: initial }))).toEqual([
-      'Nothing changes.',
-    ])
+    expect(texts(await preview(swarm, { kind: 'swarm.settings', settings: initial, from: initial }))).toEqual(
+      ['Nothing changes.'],
+    )
   })
 
   it('reports the error if Docker rejects the change', async () => {

@@ -37,7 +37,11 @@ export async function changeSettings(
     },
     warnings: [],
     undo: changed.length === 0 ? null : buildUndo(previous, current),
-    action: { ...action, settings: validOrNull(mergedSettings(previous, action)) ?? action.settings, from: previous },
+    action: {
+      ...action,
+      settings: validOrNull(mergedSettings(previous, action)) ?? action.settings,
+      from: previous,
+    },
   }
 }
 

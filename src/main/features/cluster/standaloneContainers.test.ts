@@ -34,7 +34,10 @@ const texts = (all: readonly Consequence[]): string[] => all.map(({ text }) => t
 
 it('lists standalone containers, and separately those that are deleted on stop', async () => {
   const consequences = await previewStandaloneContainers(async () => fake.engine, 'node1', signal)
-  expect(texts(consequences)).toEqual(['1 standalone container stops on node1: proxy.', 'try stops and is deleted.'])
+  expect(texts(consequences)).toEqual([
+    '1 standalone container stops on node1: proxy.',
+    'try stops and is deleted.',
+  ])
 })
 
 it('reports nothing if there are no standalone containers', async () => {
@@ -43,7 +46,11 @@ it('reports nothing if there are no standalone containers', async () => {
 })
 
 it('shows a generic warning if the node is unreachable', async () => {
-  const consequences = await previewStandaloneContainers((limit) => fakeHost({}).engine(limit), 'node2', signal)
+  const consequences = await previewStandaloneContainers(
+    (limit) => fakeHost({}).engine(limit),
+    'node2',
+    signal,
+  )
   expect(texts(consequences)).toEqual(['Any standalone containers on node2 also stop.'])
 })
 

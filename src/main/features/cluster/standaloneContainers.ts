@@ -40,7 +40,11 @@ export async function previewStandaloneContainers(
 
 async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
   const about = 'its containers'
-  const all = parseRecord(running, await requestJson(engine, { path: '/containers/json', about }, signal), about)
+  const all = parseRecord(
+    running,
+    await requestJson(engine, { path: '/containers/json', about }, signal),
+    about,
+  )
   const standalone = all.filter(({ Labels }) => Labels['com.docker.swarm.task.id'] === undefined)
   return Promise.all(
     standalone.map(async ({ Id, Names }) => {

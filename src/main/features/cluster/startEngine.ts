@@ -76,14 +76,21 @@ export async function startEngine(
   const { steps, closing } = withWaitStep(name, start, host)
   return {
     target: { kind: 'node', id: node, name },
-    follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal) },
+    follow: {
+      kind: 'steps',
+      run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal),
+    },
     warnings: [],
     undo: null,
     action,
   }
 }
 
-function createStartStep(name: string, service: EngineService, host: (signal: AbortSignal) => Promise<Host>): StartStep {
+function createStartStep(
+  name: string,
+  service: EngineService,
+  host: (signal: AbortSignal) => Promise<Host>,
+): StartStep {
   const command = serviceCommand(service, 'start')
   let wasRequested = false
   const step: Step = {
@@ -106,7 +113,8 @@ function createStartStep(name: string, service: EngineService, host: (signal: Ab
   }
   return {
     step,
-    describeState: () => (wasRequested ? `Docker on ${name} may not have started` : `No changes were made on ${name}`),
+    describeState: () =>
+      wasRequested ? `Docker on ${name} may not have started` : `No changes were made on ${name}`,
   }
 }
 

@@ -46,7 +46,10 @@ export async function readSurvivor(
   // A node with an expired certificate does not report its role, so that is read from disk below.
   const mayBeManager = manager || state === 'locked' || state === 'error'
   if (!mayBeManager) throw notManagerError(name)
-  const [leads, other] = await Promise.all([hasLeader(engine, standing, signal), findManagerWithLeader(engine, signal)])
+  const [leads, other] = await Promise.all([
+    hasLeader(engine, standing, signal),
+    findManagerWithLeader(engine, signal),
+  ])
   if (leads) {
     throw new AppError(
       'engine.conflict',
@@ -86,7 +89,11 @@ const notManagerError = (name: string): AppError =>
     hint: 'Connect to a node that was a manager, or restore a backup.',
   })
 
-async function hasLeader(engine: Engine, { error, state }: SwarmMembership, signal: AbortSignal): Promise<boolean> {
+async function hasLeader(
+  engine: Engine,
+  { error, state }: SwarmMembership,
+  signal: AbortSignal,
+): Promise<boolean> {
   if (state !== 'active' || error !== '') return false
   const deadline = AbortSignal.timeout(QUORUM_TIMEOUT_MS)
   try {

@@ -142,7 +142,9 @@ describe('the unlock key', () => {
     const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: '' } })
     expect(await readUnlockKey(engine, signal)).toBe('')
     const keep = () => Promise.reject(new Error('kept nothing'))
-    await expect(saveCurrentKey(engine, { save: keep }, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
+    await expect(saveCurrentKey(engine, { save: keep }, signal)).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
   })
 
   it('is saved under its swarm ID', async () => {

@@ -77,7 +77,9 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
     ...(differs('keepOldSnapshots') ? { KeepOldSnapshots: to.keepOldSnapshots } : {}),
   }
   const ca = {
-    ...(differs('certificateSeconds') ? { NodeCertExpiry: Math.round(to.certificateSeconds * NS_PER_SECOND) } : {}),
+    ...(differs('certificateSeconds')
+      ? { NodeCertExpiry: Math.round(to.certificateSeconds * NS_PER_SECOND) }
+      : {}),
     ...(differs('externalCas') ? { ExternalCAs: externalCas(spec, to) } : {}),
   }
   return {
@@ -86,7 +88,12 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
       ? { Orchestration: { ...spec.Orchestration, TaskHistoryRetentionLimit: to.taskHistory } }
       : {}),
     ...(differs('heartbeatSeconds')
-      ? { Dispatcher: { ...spec.Dispatcher, HeartbeatPeriod: Math.round(to.heartbeatSeconds * NS_PER_SECOND) } }
+      ? {
+          Dispatcher: {
+            ...spec.Dispatcher,
+            HeartbeatPeriod: Math.round(to.heartbeatSeconds * NS_PER_SECOND),
+          },
+        }
       : {}),
     ...(Object.keys(raft).length === 0 ? {} : { Raft: { ...spec.Raft, ...raft } }),
     ...(Object.keys(ca).length === 0 ? {} : { CAConfig: { ...spec.CAConfig, ...ca } }),

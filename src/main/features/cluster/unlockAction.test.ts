@@ -1,5 +1,11 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { follow, keysWith, createTestSwarm, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
+import {
+  follow,
+  keysWith,
+  createTestSwarm,
+  preview,
+  run,
+} from '../../../testing/cluster/swarmActionFixture.ts'
 import { nextUnlockKey, unlockKey } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -73,7 +79,9 @@ describe('unlocking', () => {
       field: 'key',
     })
     await expect(preview(swarm, { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'input.invalid' })
-    await expect(run(swarm, { kind: 'swarm.unlock', key: 'SWMKEY-1-…' })).rejects.toMatchObject({ field: 'key' })
+    await expect(run(swarm, { kind: 'swarm.unlock', key: 'SWMKEY-1-…' })).rejects.toMatchObject({
+      field: 'key',
+    })
     expect(swarm.postsTo('/swarm/unlock')).toEqual([])
   })
 

@@ -122,7 +122,12 @@ const isBusy = (error: unknown): boolean =>
   (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
 
 /** The request is left open when this resolves, because a busy daemon may not have read it yet. */
-async function requestUnlock(engine: Engine, key: string, saved: boolean, signal: AbortSignal): Promise<UnlockAttempt> {
+async function requestUnlock(
+  engine: Engine,
+  key: string,
+  saved: boolean,
+  signal: AbortSignal,
+): Promise<UnlockAttempt> {
   const controller = new AbortController()
   const giveUp = (): void => controller.abort(signal.reason)
   const polling = new AbortController()
@@ -204,9 +209,17 @@ async function* waitForLeader(
       const engine = await tools.engine(signal)
       checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
       hasLeader = true
-      yield { state: 'running', progress: null, detail: leaderDetail, log: [leaderDetail], steps: steps('done', '') }
+      yield {
+        state: 'running',
+        progress: null,
+        detail: leaderDetail,
+        log: [leaderDetail],
+        steps: steps('done', ''),
+      }
       const lacks = await lacksOverlays(engine, signal)
-      const detail = lacks ? `${leaderDetail}, but this node cannot create overlay networks. ${overlaysHint}` : leaderDetail
+      const detail = lacks
+        ? `${leaderDetail}, but this node cannot create overlay networks. ${overlaysHint}`
+        : leaderDetail
       yield {
         state: 'converged',
         progress: null,

@@ -2,7 +2,12 @@
 import { randomBytes } from 'node:crypto'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { createNetwork as networkAction } from '../../../shared/actions/networks.ts'
-import { engines, formatMajorVersion, majorOf, defaultImage } from '../../../shared/databases/databaseEngines.ts'
+import {
+  engines,
+  formatMajorVersion,
+  majorOf,
+  defaultImage,
+} from '../../../shared/databases/databaseEngines.ts'
 import {
   readRetainedDatabase,
   sortNodesByFreeSpace,
@@ -26,7 +31,14 @@ import { readService } from '../../core/state/read/rawService.ts'
 import { createNetwork } from '../networks/index.ts'
 import { labelObject, postObject, readObject } from '../secrets/index.ts'
 import { createService } from '../services/index.ts'
-import { attachStep, findApp, describeAccess, networkIdOf, assertVariablesUnused, ignoreNotFound } from './appAccess.ts'
+import {
+  attachStep,
+  findApp,
+  describeAccess,
+  networkIdOf,
+  assertVariablesUnused,
+  ignoreNotFound,
+} from './appAccess.ts'
 import { readPassword } from './attachDatabase.ts'
 import { databaseDraft } from './databaseSpec.ts'
 import { acceptWithSteps, waitUntilRunning } from './databaseSteps.ts'
@@ -81,7 +93,10 @@ async function findRetainedDatabase(
     throw invalid('name', `There is already a secret named ${passwordSecretName(name)}.`, hint)
   const { image, node, volume } = retained.data
   const message = `${volume} on ${node} has the data of an earlier ${name}, for ${formatMajorVersion(retained.engine, image)}.`
-  if (action.image !== undefined && majorOf(retained.engine, action.image) !== majorOf(retained.engine, image))
+  if (
+    action.image !== undefined &&
+    majorOf(retained.engine, action.image) !== majorOf(retained.engine, image)
+  )
     throw invalid('image', message, 'Use that version and upgrade afterward, or choose another name.')
   return retained
 }
@@ -150,12 +165,34 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
     ...commandLine({ kind: 'service.create', draft }),
     `${shellLine(['docker', 'service', 'update', '--network-add', name, '--env-add'])} ${record.prefix}_URL=… ${action.app}`,
   ]
-  return { name, app, record, node, image, volume, kept: retained, unreached: connectionError, draft, newNetwork, commands }
+  return {
+    name,
+    app,
+    record,
+    node,
+    image,
+    volume,
+    kept: retained,
+    unreached: connectionError,
+    draft,
+    newNetwork,
+    commands,
+  }
 }
 
 export const add = defineAction<'database.add'>({
   preview: async (action, context) => {
-    const { name, app, record, node, image, volume, kept: retained, unreached: connectionError, commands } = await planAdd(action, context)
+    const {
+      name,
+      app,
+      record,
+      node,
+      image,
+      volume,
+      kept: retained,
+      unreached: connectionError,
+      commands,
+    } = await planAdd(action, context)
     const { title } = engines[action.engine]
     const free = getFreeDiskBytes(context.tools).get(node.id) ?? Infinity
     return {
@@ -179,7 +216,13 @@ export const add = defineAction<'database.add'>({
           : []),
         ...(connectionError === null
           ? []
-          : [consequence('warn', `Backups and upgrades need a connection to ${node.hostname}.`, connectionError)]),
+          : [
+              consequence(
+                'warn',
+                `Backups and upgrades need a connection to ${node.hostname}.`,
+                connectionError,
+              ),
+            ]),
         consequence(
           'ok',
           `Only ${action.app} can reach it, over the network ${name}.`,
@@ -196,10 +239,18 @@ export const add = defineAction<'database.add'>({
   },
   run: async (action, context) => {
     const { tools, signal: requestSignal } = context
-    const { name, app, record, node, image, volume, kept: retained, draft, newNetwork, commands } = await planAdd(
-      action,
-      context,
-    )
+    const {
+      name,
+      app,
+      record,
+      node,
+      image,
+      volume,
+      kept: retained,
+      draft,
+      newNetwork,
+      commands,
+    } = await planAdd(action, context)
     const credentials = await tools.logins(image)
     const resolved = await resolveImage(context.engine, image, credentials ?? undefined, requestSignal)
     if (resolved.missing !== undefined)
@@ -218,7 +269,12 @@ export const add = defineAction<'database.add'>({
       async *run(stepTools, signal) {
         const engine = await stepTools.engine(signal)
         if (retained === null) {
-          const secret = { name: passwordSecretName(name), labels: {}, template: false, bytes: Buffer.from(password) }
+          const secret = {
+            name: passwordSecretName(name),
+            labels: {},
+            template: false,
+            bytes: Buffer.from(password),
+          }
           await postObject(engine, 'secret', secret, signal)
           rollbackSteps.unshift(removeSecretStep(name))
         }
@@ -239,7 +295,11 @@ export const add = defineAction<'database.add'>({
         isRunning = outcome.state === 'done'
         // From now on, the service records the data's location instead of the secret.
         if (isRunning && retained !== null)
-          await labelObject(engine, { kind: 'secret.labels', secret: passwordSecretName(name), labels: {} }, signal)
+          await labelObject(
+            engine,
+            { kind: 'secret.labels', secret: passwordSecretName(name), labels: {} },
+            signal,
+          )
         return outcome
       },
     }

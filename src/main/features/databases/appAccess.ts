@@ -128,7 +128,11 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
 export function describeAccess(app: RawSpec, name: string, record: DatabaseRecord): Consequence[] {
   const { prefix } = record
   return [
-    consequence('busy', `${app.Name} restarts with ${formatList(variableNames(record), 10)}.`, describeUpdateOrder(app)),
+    consequence(
+      'busy',
+      `${app.Name} restarts with ${formatList(variableNames(record), 10)}.`,
+      describeUpdateOrder(app),
+    ),
     record.passwordAs === 'file'
       ? consequence(
           'warn',
@@ -149,13 +153,18 @@ export interface DetachPlan {
 }
 
 /** Null if the app no longer exists or is not attached. Errors: `engine.conflict` while the app has a canary. */
-export async function planAppDetach({ name, record }: FoundDatabase, context: ActionContext): Promise<DetachPlan | null> {
+export async function planAppDetach(
+  { name, record }: FoundDatabase,
+  context: ActionContext,
+): Promise<DetachPlan | null> {
   const app = await ignoreNotFound(findApp(record.app, context))
   if (app === undefined) return null
   const network = await ignoreNotFound(networkIdOf(context.engine, name, context.signal))
   const apply = ({ Spec }: RawService): RawSpec => withoutAccess(Spec, name, record, network)
   const after = apply(app)
-  const removedVariables = Object.keys(variablesOf(app.Spec)).filter((key) => !Object.hasOwn(variablesOf(after), key))
+  const removedVariables = Object.keys(variablesOf(app.Spec)).filter(
+    (key) => !Object.hasOwn(variablesOf(after), key),
+  )
   const sizeOf = (spec: RawSpec): number => secretsOf(spec).length + attachmentsOf(spec).length
   if (removedVariables.length === 0 && sizeOf(after) === sizeOf(app.Spec)) return null
   return {

@@ -8,7 +8,14 @@ import { defineAction, type ActionContext } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { changeService } from '../services/index.ts'
-import { attachStep, planAppDetach, findApp, describeAccess, assertVariablesUnused, withoutAccess } from './appAccess.ts'
+import {
+  attachStep,
+  planAppDetach,
+  findApp,
+  describeAccess,
+  assertVariablesUnused,
+  withoutAccess,
+} from './appAccess.ts'
 import { withDatabase } from './databaseSpec.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { findDatabase, runInContainer, findRunningContainer } from './findDatabase.ts'
@@ -36,7 +43,8 @@ async function planAttach(action: ActionOf<'database.attach'>, context: ActionCo
   const record: DatabaseRecord = { ...before, app: action.app, prefix, passwordAs }
   assertVariablesUnused(withoutAccess(app.Spec, name, former ?? record, undefined), record)
   const database = { id: service.id, name }
-  if (passwordAs === 'variable') await findRunningContainer(context.engine, database, context.tools, context.signal)
+  if (passwordAs === 'variable')
+    await findRunningContainer(context.engine, database, context.tools, context.signal)
   const wasAttached = former !== undefined && (await planAppDetach(found, context)) !== null
   return { database, app, record, former, wasAttached }
 }
@@ -86,7 +94,10 @@ export const attach = defineAction<'database.attach'>({
         attachStep({ app, name, record, former, password: readPassword(database, context.tools) }),
         labelStep,
       ],
-      closing: { done: () => `${name} is attached to ${request.app}`, describeState: () => `${name} keeps running` },
+      closing: {
+        done: () => `${name} is attached to ${request.app}`,
+        describeState: () => `${name} keeps running`,
+      },
     })
   },
 })

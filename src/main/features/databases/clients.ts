@@ -18,7 +18,8 @@ import { tasksOf, type FoundDatabase } from './findDatabase.ts'
 export const clientsOf = (
   database: FoundDatabase['service'],
   { services }: Pick<ClusterState, 'services'>,
-): Service[] => [...services.values()].filter((each) => each.id !== database.id && sharesNetwork(each, database))
+): Service[] =>
+  [...services.values()].filter((each) => each.id !== database.id && sharesNetwork(each, database))
 
 /** Queries Docker, because the cluster state may not yet include a client that was just started or attached. */
 export async function readClients(

@@ -11,7 +11,14 @@ import {
 } from '../../../shared/databases/databaseRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
-import { healthCheckOf, labelsOf, getHealthTiming, variablesOf, withContainer, withEnv } from '../apps/index.ts'
+import {
+  healthCheckOf,
+  labelsOf,
+  getHealthTiming,
+  variablesOf,
+  withContainer,
+  withEnv,
+} from '../apps/index.ts'
 import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'

@@ -55,7 +55,11 @@ export const acceptWithSteps = (
     steps,
     closing,
     leftovers = () => [],
-  }: Pick<AcceptedAction, 'undo' | 'leftovers'> & { action: Action; steps: readonly Step[]; closing: StepsSummary },
+  }: Pick<AcceptedAction, 'undo' | 'leftovers'> & {
+    action: Action
+    steps: readonly Step[]
+    closing: StepsSummary
+  },
 ): AcceptedAction => ({
   target: { kind: 'service', id, name },
   follow: { kind: 'steps', run: (tools, signal) => runSteps(steps, closing, tools, signal) },

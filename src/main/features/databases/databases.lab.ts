@@ -115,7 +115,11 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
 
       const place = { kind: 'folder', path: folder } as const
       await lab.app.handlers.backups.saveDestination({ name: 'disk', place, isNew: true }, lab.context)
-      await expectSuccess({ kind: 'backup.create', sources: [{ kind: 'database', service }], destination: 'disk' })
+      await expectSuccess({
+        kind: 'backup.create',
+        sources: [{ kind: 'database', service }],
+        destination: 'disk',
+      })
 
       const password = variable('DATABASE_PASSWORD')
       const rollback = await lab.preview({ kind: 'service.rollback', service: app })
@@ -178,7 +182,9 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         sql(`ALTER ROLE app PASSWORD '${password}'`, 'user=app')
       setPassword('changed')
       const failed = await lab.runToEnd(upgrade, 400_000)
-      expect(failed.error?.message, formatOperation(failed)).toMatch(/failed its check.* still runs PostgreSQL 15/)
+      expect(failed.error?.message, formatOperation(failed)).toMatch(
+        /failed its check.* still runs PostgreSQL 15/,
+      )
       setPassword(new URL(url).password)
       expect([major(), content()]).toEqual(['15', originalContent])
       expect(remainingResources()).not.toContain(`${service}-17`)
@@ -294,7 +300,13 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
 
   it('upgrades Redis with its keys and password', async () => {
     const service = `${app}-redis`
-    await expectSuccess({ kind: 'database.add', app, engine: 'redis', image: image('redis:7'), node: 'node2' })
+    await expectSuccess({
+      kind: 'database.add',
+      app,
+      engine: 'redis',
+      image: image('redis:7'),
+      node: 'node2',
+    })
     const url = variable('REDIS_URL')
     const redis = (...args: string[]): string =>
       inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...args)

@@ -95,7 +95,11 @@ test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to th
   const [node] = nodes
   if (node === undefined) throw new Error('no node')
   const data = { record, image: 'postgres:18.6', volume: 'orders-18', node }
-  const upgraded = withImage(withData(spec, data, nodes), { image: data.image, platforms: null, warning: null })
+  const upgraded = withImage(withData(spec, data, nodes), {
+    image: data.image,
+    platforms: null,
+    warning: null,
+  })
   expect(upgraded.TaskTemplate).toMatchObject({
     ContainerSpec: {
       Env: ['PGDATA=/var/lib/postgresql/18/docker', 'TZ=UTC'],

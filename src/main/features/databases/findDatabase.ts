@@ -59,7 +59,10 @@ export const unknownLocationError = (name: string): AppError =>
   })
 
 /** Errors: `engine.notFound`. */
-export function findDataNode({ volume, node }: StoredData, { nodes }: Pick<ClusterState, 'nodes'>): SwarmNode {
+export function findDataNode(
+  { volume, node }: StoredData,
+  { nodes }: Pick<ClusterState, 'nodes'>,
+): SwarmNode {
   const named = [...nodes.values()].filter(({ hostname }) => hostname === node)
   const found = named.find(({ state }) => state === 'ready') ?? named[0]
   if (found !== undefined) return found
@@ -86,7 +89,11 @@ export async function assertVolumeExists(
 }
 
 /** Appends a number if the node already has a volume with this name, as in `shop-postgres-17-2`. */
-export async function findFreeVolumeName(engine: Engine, preferred: string, signal: AbortSignal): Promise<string> {
+export async function findFreeVolumeName(
+  engine: Engine,
+  preferred: string,
+  signal: AbortSignal,
+): Promise<string> {
   for (let number = 1; ; number += 1) {
     const name = number === 1 ? preferred : `${preferred}-${number}`
     if ((await inspectVolume(engine, name, signal)) === null) return name

@@ -64,7 +64,12 @@ export const removeNetworkStep = (network: string): Step =>
 
 export const removeSecretStep = (database: string): Step =>
   removeIfUnusedStep(`Remove the secret ${passwordSecretName(database)}`, (engine, signal) =>
-    deleteObject(engine, 'secret', { id: passwordSecretName(database), name: passwordSecretName(database) }, signal),
+    deleteObject(
+      engine,
+      'secret',
+      { id: passwordSecretName(database), name: passwordSecretName(database) },
+      signal,
+    ),
   )
 
 export const removeVolumeStep = (

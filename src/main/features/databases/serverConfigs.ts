@@ -19,7 +19,11 @@ export interface ServerConfig {
 export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
   postgres: {
     kind: 'postgres',
-    env: (passwordPath) => ({ POSTGRES_USER: databaseUser, POSTGRES_DB: databaseUser, POSTGRES_PASSWORD_FILE: passwordPath }),
+    env: (passwordPath) => ({
+      POSTGRES_USER: databaseUser,
+      POSTGRES_DB: databaseUser,
+      POSTGRES_PASSWORD_FILE: passwordPath,
+    }),
     // PGDATA keeps the data in the volume, regardless of the image's default.
     layout: (major) =>
       Number(major) < 18
@@ -41,7 +45,8 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
       MARIADB_ROOT_HOST: 'localhost',
     }),
     layout: () => ({ folder: '/var/lib/mysql' }),
-    check: (passwordPath) => `MYSQL_PWD=$(cat ${passwordPath}) mariadb-admin -h 127.0.0.1 -u ${databaseUser} ping`,
+    check: (passwordPath) =>
+      `MYSQL_PWD=$(cat ${passwordPath}) mariadb-admin -h 127.0.0.1 -u ${databaseUser} ping`,
     // The dump contains the old version's system tables.
     afterLoad: (passwordPath) =>
       `export MYSQL_PWD=$(cat ${passwordPath}); mariadb-upgrade -u root --force --upgrade-system-tables --silent && ` +
@@ -62,7 +67,10 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
   },
   mongodb: {
     kind: 'mongodb',
-    env: (passwordPath) => ({ MONGO_INITDB_ROOT_USERNAME: databaseUser, MONGO_INITDB_ROOT_PASSWORD_FILE: passwordPath }),
+    env: (passwordPath) => ({
+      MONGO_INITDB_ROOT_USERNAME: databaseUser,
+      MONGO_INITDB_ROOT_PASSWORD_FILE: passwordPath,
+    }),
     layout: () => ({ folder: '/data/db' }),
     // Only check the port, because the MongoDB shell takes a second of CPU time to start.
     check: () => 'port',

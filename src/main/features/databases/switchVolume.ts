@@ -60,7 +60,15 @@ export const switchVersion = defineAction<'database.switch'>({
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const { name, service, state, record, wanted: target, present: current, node } = await planSwitch(action, context)
+    const {
+      name,
+      service,
+      state,
+      record,
+      wanted: target,
+      present: current,
+      node,
+    } = await planSwitch(action, context)
     const { image, volume } = target
     const withRegistryAuth = (await tools.logins(image)) !== null
     const chosen = await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal)

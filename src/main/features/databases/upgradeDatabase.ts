@@ -58,8 +58,20 @@ async function planUpgrade(
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
   )
-  const [oldVersion, newVersion] = [formatMajorVersion(record.engine, service.image), formatMajorVersion(record.engine, image)]
-  return { ...found, database, old, node: findDataNode(old, state), volume, stops, was: oldVersion, will: newVersion }
+  const [oldVersion, newVersion] = [
+    formatMajorVersion(record.engine, service.image),
+    formatMajorVersion(record.engine, image),
+  ]
+  return {
+    ...found,
+    database,
+    old,
+    node: findDataNode(old, state),
+    volume,
+    stops,
+    was: oldVersion,
+    will: newVersion,
+  }
 }
 
 const container = z.object({
@@ -74,7 +86,16 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
 
 export const upgrade = defineAction<'database.raise'>({
   preview: async (action, context) => {
-    const { name, record, old, node, volume, stops, was: oldVersion, will: newVersion } = await planUpgrade(action, context)
+    const {
+      name,
+      record,
+      old,
+      node,
+      volume,
+      stops,
+      was: oldVersion,
+      will: newVersion,
+    } = await planUpgrade(action, context)
     const free = getFreeDiskBytes(context.tools).get(node.id)
     const clients = formatList(stops.map((each) => each.name))
     return {
@@ -158,7 +179,12 @@ export const upgrade = defineAction<'database.raise'>({
           stage = 'volume'
           const { folder } = layoutOf(record.engine, action.image)
           const { kind } = serverConfigs[record.engine]
-          const server = { kind, image, volume: { name: volume, folder }, ...settingsOf(toUpgradedSpec(spec)) }
+          const server = {
+            kind,
+            image,
+            volume: { name: volume, folder },
+            ...settingsOf(toUpgradedSpec(spec)),
+          }
           summary = yield* withClientsStopped(plan, stepTools, signal, (copySignal) =>
             copyDatabase({ ...running, name }, server, tools.logins, copySignal),
           )
@@ -179,7 +205,12 @@ export const upgrade = defineAction<'database.raise'>({
           stage = 'switch'
           return toUpgradedSpec(current)
         }
-        const outcome = yield* updateAndWait(database, { apply, registryAuth: chosen.registryAuth }, stepTools, signal)
+        const outcome = yield* updateAndWait(
+          database,
+          { apply, registryAuth: chosen.registryAuth },
+          stepTools,
+          signal,
+        )
         if (outcome.state !== 'done') return outcome
         yield { detail: 'Checking the login' }
         try {
@@ -205,7 +236,12 @@ export const upgrade = defineAction<'database.raise'>({
         if (stage === 'end' || stage === 'nothing') return { state: 'skipped', detail: 'Not needed' }
         if (stage === 'switch') {
           const registryAuth = (await tools.logins(old.image)) ?? undefined
-          const rollback = yield* updateAndWait(database, { apply: () => spec, registryAuth }, stepTools, signal)
+          const rollback = yield* updateAndWait(
+            database,
+            { apply: () => spec, registryAuth },
+            stepTools,
+            signal,
+          )
           if (rollback.state !== 'done') return rollback
           stage = 'volume'
         }

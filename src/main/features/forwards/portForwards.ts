@@ -70,10 +70,15 @@ export class PortForwards {
     probe.destroy()
     const id = randomUUID()
     const server = net.createServer((socket) => void this.#relay(id, socket))
-    const localPort = await (requestedPort === undefined ? listenOnPreferredPort(server, port) : listenOnExactPort(server, requestedPort))
+    const localPort = await (requestedPort === undefined
+      ? listenOnPreferredPort(server, port)
+      : listenOnExactPort(server, requestedPort))
     const info: PortForward = { id, connectionId, name: task.name, port, localPort, error: null }
     const text = `port ${port} opened at 127.0.0.1:${localPort}`
-    const recordEnd = this.#open.audit({ connectionId, what: 'port.forward', target: task.name, text }, caller)
+    const recordEnd = this.#open.audit(
+      { connectionId, what: 'port.forward', target: task.name, text },
+      caller,
+    )
     this.#open.all.set(id, { connectionId, info, task, server, sockets: new Set(), recordEnd })
     this.#open.notify()
     return info
@@ -124,7 +129,12 @@ export class PortForwards {
     return host.connect(address, port, signal)
   }
 
-  async #findRunningTask(connectionId: string, id: string, previous: Task | null, signal: AbortSignal): Promise<Task> {
+  async #findRunningTask(
+    connectionId: string,
+    id: string,
+    previous: Task | null,
+    signal: AbortSignal,
+  ): Promise<Task> {
     const state = await this.#deps.clusters.get(connectionId).feed.synced(signal)
     const task = findCurrentTask([...state.tasks.values()], id, previous)
     if (task === null || task.phase !== 'running' || task.containerId === null || task.nodeId === null)

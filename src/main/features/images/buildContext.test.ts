@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
-import { applyIgnoreFile, contextFromFiles, contextFromFolder, readDockerignore, withFile } from './buildContext.ts'
+import {
+  applyIgnoreFile,
+  contextFromFiles,
+  contextFromFolder,
+  readDockerignore,
+  withFile,
+} from './buildContext.ts'
 import { ExpiringStore } from './expiringStore.ts'
 import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 
@@ -38,7 +44,8 @@ describe('the archive', () => {
   it.skipIf(isWindows)('can be extracted by tar', async () => {
     const into = folder()
     execFileSync('tar', ['-xf', '-', '-C', into], { input: await bytesOf(entries) })
-    const read = (command: string): string => execFileSync('sh', ['-c', command], { cwd: into, encoding: 'utf8' })
+    const read = (command: string): string =>
+      execFileSync('sh', ['-c', command], { cwd: into, encoding: 'utf8' })
     expect(read(`cat plain.txt; cat '${long}'; cat grüße/*; wc -c < block; wc -c < empty`)).toBe(
       'plainlongumlaut512\n0\n',
     )

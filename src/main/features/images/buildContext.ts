@@ -53,7 +53,8 @@ export async function contextFromFolder(
   signal: AbortSignal,
   { dockerfile, except = [], index = NO_GIT_INDEX, ...part }: FolderOptions = {},
 ): Promise<BuildContext> {
-  const own = dockerfile === undefined ? [] : [normalizePath(dockerfile), ignoreFileOf(normalizePath(dockerfile))]
+  const own =
+    dockerfile === undefined ? [] : [normalizePath(dockerfile), ignoreFileOf(normalizePath(dockerfile))]
   const included = [...own, ...(part.alwaysInclude ?? [])]
   const textOf = (path: string): Promise<string | null> =>
     resolveLinks(join(folder, path), index).then((file) => (file === null ? null : readTextFile(file)))
@@ -81,7 +82,8 @@ export async function contextFromFolder(
       // Enter an ignored folder if a `!` rule could match something inside it.
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
       // Ignored paths often belong to a container's user and cannot be read.
-      const isUnreadable = shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(full, each))
+      const isUnreadable =
+        shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(full, each))
       if (isSkipped || isUnreadable) ignored++
       if (!shouldVisit || isUnreadable) continue
       const stat = await lstat(full)

@@ -1,6 +1,12 @@
 // Reads a build context and holds it until a build action uses it.
 import { expandPath } from '../../core/platform/paths.ts'
-import { contextFromFiles, contextFromFolder, loadIntoMemory, withFile, type BuildContext } from './buildContext.ts'
+import {
+  contextFromFiles,
+  contextFromFolder,
+  loadIntoMemory,
+  withFile,
+  type BuildContext,
+} from './buildContext.ts'
 import type { ExpiringStore } from './expiringStore.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { BuildOrigin } from '../../../shared/contract/builds.ts'

@@ -29,7 +29,8 @@ export async function buildImage(
   const fullContext = tools.context(action.context)
   const text = await readDockerfile(fullContext, action.dockerfile)
   const context = await applyIgnoreFile(fullContext, action.dockerfile)
-  const nodeName = action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
+  const nodeName =
+    action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
   const getBuildEngine = async (each: AbortSignal): Promise<Engine> =>
     action.node === null ? engine : (await tools.nodeHost(action.node, each)).engine(each)
   let id = ''
@@ -84,7 +85,8 @@ export async function buildImage(
     target: { kind: 'image', id: null, name: action.image },
     follow: {
       kind: 'steps',
-      run: (stepTools, stepSignal) => runSteps(action.push ? [build, push] : [build], summary, stepTools, stepSignal),
+      run: (stepTools, stepSignal) =>
+        runSteps(action.push ? [build, push] : [build], summary, stepTools, stepSignal),
     },
     warnings: [],
     undo: null,
@@ -107,7 +109,10 @@ const login = z
     identitytoken ? { username: '', password: identitytoken } : { username, password },
   )
 
-async function collectCredentials(images: readonly string[], logins: ActionTools['logins']): Promise<BuildOptions['logins']> {
+async function collectCredentials(
+  images: readonly string[],
+  logins: ActionTools['logins'],
+): Promise<BuildOptions['logins']> {
   const known = new Map<string, z.infer<typeof login>>()
   for (const image of images) {
     const found = await logins(image)

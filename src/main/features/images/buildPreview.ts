@@ -19,7 +19,8 @@ export async function buildPreview(
   const fullContext = tools.context(action.context)
   await readDockerfile(fullContext, action.dockerfile)
   const context = await applyIgnoreFile(fullContext, action.dockerfile)
-  const nodeName = action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
+  const nodeName =
+    action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
   const { registry } = parseImage(action.image)
   const hasLogin = action.push && (await tools.logins(action.image)) !== null
   const ignored = context.ignored === 0 ? '' : `; .dockerignore excludes ${context.ignored}`

@@ -17,7 +17,13 @@ const runPush = async (body: unknown, login: string | null = null, status = 200)
   const response: FakeResponse = { status, body }
   fake = await fakeEngine(() => response)
   const said: string[] = []
-  const push = pushImage(fake.engine, 'registry.lab:5000/shop/web:1', login, (line) => said.push(line), signal)
+  const push = pushImage(
+    fake.engine,
+    'registry.lab:5000/shop/web:1',
+    login,
+    (line) => said.push(line),
+    signal,
+  )
   return { digest: await push, said }
 }
 
@@ -83,7 +89,14 @@ describe('a build', () => {
   const build = (secrets: Readonly<Record<string, string>> = {}, pullBases = async () => {}) => {
     if (fake === null) throw new Error('there is no engine')
     const context = contextFromFiles([{ path: 'Dockerfile', text: 'FROM x', encoding: 'utf8' }])
-    const options = { context, dockerfile: 'Dockerfile', target: '', args: {}, image: 'a:1', logins: new Map() }
+    const options = {
+      context,
+      dockerfile: 'Dockerfile',
+      target: '',
+      args: {},
+      image: 'a:1',
+      logins: new Map(),
+    }
     return runBuild(fake.engine, { ...options, secrets, node: 'node1', pullBases }, () => {}, signal)
   }
 

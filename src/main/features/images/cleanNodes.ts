@@ -19,7 +19,11 @@ export type CleanupDeps = ReadImagesDeps & { readonly tools: ActionTools }
 type CleanupPlanner = (reading: ImageInventory) => readonly SpacePlan[]
 
 /** A failure on one node is reported and does not stop the others. */
-export function cleanNodes(deps: CleanupDeps, nodes: readonly SwarmNode[], planOf: CleanupPlanner): FollowPlan {
+export function cleanNodes(
+  deps: CleanupDeps,
+  nodes: readonly SwarmNode[],
+  planOf: CleanupPlanner,
+): FollowPlan {
   let freed = 0
   const steps = nodes.map((node) => ({
     title: `Free space on ${node.hostname}`,
@@ -81,7 +85,9 @@ async function cleanNode(
     bytes,
     log: removed.map((each) => `${node.hostname}: removed ${each.name} (${formatPreciseBytes(each.bytes)})`),
     detail:
-      removed.length === 0 ? `Nothing to remove${keptNote}` : `${formatPreciseBytes(bytes)}: ${summarizeItems(removed)}${keptNote}`,
+      removed.length === 0
+        ? `Nothing to remove${keptNote}`
+        : `${formatPreciseBytes(bytes)}: ${summarizeItems(removed)}${keptNote}`,
   }
 }
 
@@ -107,7 +113,8 @@ async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Pro
       // Remove by name, without force. For the last name, Docker checks for containers and deletes the image.
       let wasRemoved = false
       // Try the ID last. If the image had names, it is already gone by then.
-      for (const reference of [...references, id]) wasRemoved = (await deletePath(`/images/${reference}`)) || wasRemoved
+      for (const reference of [...references, id])
+        wasRemoved = (await deletePath(`/images/${reference}`)) || wasRemoved
       return wasRemoved ? bytes : 0
     }
     case 'buildCache': {

@@ -33,7 +33,9 @@ export async function previewFreeSpace(
       ...plans.map(({ hostname, goes, bytes: nodeBytes }) =>
         consequence(
           goes.length === 0 ? 'idle' : 'ok',
-          goes.length === 0 ? `Nothing to remove on ${hostname}.` : `${hostname}: ${formatPreciseBytes(nodeBytes)}.`,
+          goes.length === 0
+            ? `Nothing to remove on ${hostname}.`
+            : `${hostname}: ${formatPreciseBytes(nodeBytes)}.`,
           summarizeItems(goes),
         ),
       ),

@@ -50,11 +50,19 @@ const context = (overrides: Partial<ImageUsageContext> = {}): ImageUsageContext 
   uses: [],
   ...overrides,
 })
-const service = (current: string, previous: string | null = null) => ({ name: 'web', present: current, previous })
+const service = (current: string, previous: string | null = null) => ({
+  name: 'web',
+  present: current,
+  previous,
+})
 const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])
 
 /** Lists what needs the image on a node that has only this image. */
-const needs = (one: EngineImage, usage: Partial<ImageUsageContext>, overrides: Partial<NodeContents> = {}): string[] =>
+const needs = (
+  one: EngineImage,
+  usage: Partial<ImageUsageContext>,
+  overrides: Partial<NodeContents> = {},
+): string[] =>
   groupImages([node('n1', { images: [one], ...overrides })], context(usage)).images.flatMap(({ on }) =>
     on.flatMap((each) => each.needs.map(({ kind, name }) => `${kind} ${name}`)),
   )

@@ -42,7 +42,9 @@ export function groupImages(
     needed.add(current, { kind: 'present', name })
     for (const image of earlier) if (!isSame(image, current)) needed.add(image, { kind: 'previous', name })
     const before =
-      previous === null || isSame(previous, current) ? findPreviousImage(current, usesBy.get(name) ?? []) : previous
+      previous === null || isSame(previous, current)
+        ? findPreviousImage(current, usesBy.get(name) ?? [])
+        : previous
     if (before !== null) needed.add(before, { kind: 'previous', name })
   }
   const used = new ImageIndex<string>()
@@ -102,7 +104,10 @@ export function groupImages(
       return { image, onNode }
     })
   })
-  return { images: mergeIdentical(all, tagsByDigest(context)), spaces: found.map((each) => spaceOf(each, context)) }
+  return {
+    images: mergeIdentical(all, tagsByDigest(context)),
+    spaces: found.map((each) => spaceOf(each, context)),
+  }
 }
 
 const latest = (times: readonly string[]): string | null => {

@@ -80,7 +80,11 @@ test('pulls an image on selected nodes, and removes selected images unless they 
   const nodes = ['demo-node1', 'demo-node4']
   expect(await demo.runToEnd({ kind: 'image.pull', image, nodes })).toMatchObject({ state: 'converged' })
   expect(await nodesWithImage()).toEqual(nodes)
-  const missing = await demo.runToEnd({ kind: 'image.pull', image: 'shop/web:missing', nodes: ['demo-node4'] })
+  const missing = await demo.runToEnd({
+    kind: 'image.pull',
+    image: 'shop/web:missing',
+    nodes: ['demo-node4'],
+  })
   expect(missing.error?.message).toContain('demo-node4')
 
   const { images } = await read()

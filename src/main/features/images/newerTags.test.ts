@@ -250,9 +250,13 @@ describe('the registry client', () => {
 
   it('never sends credentials over HTTP or contacts a loopback registry', async () => {
     const reader = readerWith(() => challenge('http://auth.test/token'))
-    await expect(reader.tags(repository, login, never)).rejects.toMatchObject({ code: 'registry.unreachable' })
+    await expect(reader.tags(repository, login, never)).rejects.toMatchObject({
+      code: 'registry.unreachable',
+    })
     expect(sent.map(({ authorization }) => authorization)).toEqual([null])
-    await expect(reader.tags({ ...repository, registry: 'localhost:5000' }, login, never)).rejects.toMatchObject({
+    await expect(
+      reader.tags({ ...repository, registry: 'localhost:5000' }, login, never),
+    ).rejects.toMatchObject({
       code: 'registry.unreachable',
     })
     expect(sent).toHaveLength(1)

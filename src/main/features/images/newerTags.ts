@@ -68,7 +68,8 @@ export async function* findNewerTags(
     const cached = store.get(image)
     const credentials = await login(image)
     const failed = cached !== null && cached.error !== null && cached.error.code !== 'registry.refused'
-    const isStale = cached === null || now() - Date.parse(cached.lookedUpAt) >= (failed ? RETRY_AFTER_MS : DAY_MS)
+    const isStale =
+      cached === null || now() - Date.parse(cached.lookedUpAt) >= (failed ? RETRY_AFTER_MS : DAY_MS)
     if (cached !== null) found.set(image, newerTag.parse(cached))
     if (isStale || (cached.error !== null && !cached.hadLogin && credentials !== null))
       waiting.push({ image, login: credentials })
@@ -102,7 +103,8 @@ export async function* findNewerTags(
         lists.set(key, list)
         const offers = newestVersions(tag ?? '', await list, path)
         // Build dates only refine the offer, so a failed request does not hide it.
-        const builtAt = (each: string) => registry.builtAt(repository, each, credentials, signal).catch(() => null)
+        const builtAt = (each: string) =>
+          registry.builtAt(repository, each, credentials, signal).catch(() => null)
         const before = store.get(image)
         const offeredBefore = before?.isChecked === true ? before.tag : null
         result = { ...result, ...(await pickOffer(tag ?? '', offers, offeredBefore, builtAt)) }
@@ -138,8 +140,16 @@ async function pickOffer<Offer extends { readonly tag: string; readonly step: Ne
   let currentBuild: Promise<number | null> | undefined
   for (const offer of offers.slice(0, MAX_MAJOR_CHECKS)) {
     if (offer.step !== 'major' || offer.tag === offeredBefore) return offer
-    const [currentBuiltAt, offerBuiltAt] = await Promise.all([(currentBuild ??= builtAt(current)), builtAt(offer.tag)])
-    if (currentBuiltAt === null || offerBuiltAt === null || offerBuiltAt > currentBuiltAt - MAX_BUILD_AGE_GAP_MS) return offer
+    const [currentBuiltAt, offerBuiltAt] = await Promise.all([
+      (currentBuild ??= builtAt(current)),
+      builtAt(offer.tag),
+    ])
+    if (
+      currentBuiltAt === null ||
+      offerBuiltAt === null ||
+      offerBuiltAt > currentBuiltAt - MAX_BUILD_AGE_GAP_MS
+    )
+      return offer
   }
   return undefined
 }

@@ -7,7 +7,15 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { flag, list, parseList, parseRecord, text, time, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import {
+  flag,
+  list,
+  parseList,
+  parseRecord,
+  text,
+  time,
+  numberOrZero,
+} from '../../core/docker/fieldSchemas.ts'
 import { normalizeTask, type TaskNames } from '../../core/state/records/taskRecord.ts'
 import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
 import type { ImageIdentity } from './imageIndex.ts'
@@ -205,7 +213,9 @@ async function readExitTimes(
         release()
       }
     })
-  return new Map((await Promise.all(exitTimes)).flatMap(([id, at]) => (at === null ? [] : [[id, at] as const])))
+  return new Map(
+    (await Promise.all(exitTimes)).flatMap(([id, at]) => (at === null ? [] : [[id, at] as const])),
+  )
 }
 
 async function readNodeTasks(

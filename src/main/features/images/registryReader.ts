@@ -16,9 +16,19 @@ export interface RegistryReader {
   /** The whole list. Some registries list the oldest tags first, so a part of it would be misleading. */
   tags(repository: Repository, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
   /** Returns null if the registry does not report a digest. */
-  digest(repository: Repository, tag: string, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string | null>
+  digest(
+    repository: Repository,
+    tag: string,
+    login: RegistryAuthConfig | null,
+    signal: AbortSignal,
+  ): Promise<string | null>
   /** The build time in epoch milliseconds, or null if unknown. Counts as a pull on Docker Hub. */
-  builtAt(repository: Repository, tag: string, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<number | null>
+  builtAt(
+    repository: Repository,
+    tag: string,
+    login: RegistryAuthConfig | null,
+    signal: AbortSignal,
+  ): Promise<number | null>
 }
 
 const TIMEOUT_MS = 20_000
@@ -38,11 +48,16 @@ const manifests = [
 /** Uses only HTTPS, so that credentials are never sent in plain text. */
 export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryReader {
   /** Returns a function that sends requests for one repository, and reuses its token until the registry refuses it. */
-  const openSession = ({ registry, path }: Repository, login: RegistryAuthConfig | null, signal: AbortSignal) => {
+  const openSession = (
+    { registry, path }: Repository,
+    login: RegistryAuthConfig | null,
+    signal: AbortSignal,
+  ) => {
     let authHeader: string | null = null
     return async (url: URL, method: 'GET' | 'HEAD', accept?: string): Promise<Response> => {
       const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
-      const send = (to: URL, init: RequestInit): Promise<Response> => fetchFn(to, { ...init, signal: deadline })
+      const send = (to: URL, init: RequestInit): Promise<Response> =>
+        fetchFn(to, { ...init, signal: deadline })
       const request = (): Promise<Response> =>
         send(url, {
           method,
@@ -61,7 +76,10 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         if (response.ok) return response
         if ([401, 403].includes(response.status) || (response.status === 404 && login === null))
           throw accessDeniedError(registry, login)
-        throw new AppError('registry.unreachable', `${registry} responded with HTTP status ${response.status}.`)
+        throw new AppError(
+          'registry.unreachable',
+          `${registry} responded with HTTP status ${response.status}.`,
+        )
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof AppError) throw error

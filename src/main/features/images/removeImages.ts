@@ -36,7 +36,9 @@ function plansOf(reading: ImageInventory, action: RemoveImagesAction): SpacePlan
     const ids = new Set(here.map(({ id }) => id))
     const stays = plan.stays.filter(({ kind, id }) => kind === 'image' && ids.has(id))
     const keptImages = new Set(stays.map(({ id }) => id))
-    const holders = new Set(here.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers))
+    const holders = new Set(
+      here.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers),
+    )
     const goes = plan.goes.filter(({ kind, id }) => (kind === 'image' ? ids.has(id) : holders.has(id)))
     return { ...plan, goes, stays, bytes: goes.reduce((sum, { bytes }) => sum + bytes, 0) }
   })
@@ -50,7 +52,8 @@ export async function previewRemoval(
   const reading = await readAllImages(deps, [...deps.state.nodes.values()], false, signal)
   const rows = rowsOf(reading, action)
   const plans = plansOf(reading, action)
-  const subject = action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
+  const subject =
+    action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
   const hostnames = (group: readonly SpacePlan[]): string => formatList(group.map(({ hostname }) => hostname))
   const affected = plans.filter(({ goes }) => goes.some(({ kind }) => kind === 'image'))
   const stopped = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'container'))
@@ -115,7 +118,8 @@ function keptImages(plans: readonly SpacePlan[]): Consequence[] {
 }
 
 export async function removeImages(deps: CleanupDeps, action: RemoveImagesAction): Promise<AcceptedAction> {
-  const name = action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
+  const name =
+    action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
   const nodes = [...deps.state.nodes.values()].filter(({ state }) => state === 'ready')
   return {
     target: { kind: 'image', id: null, name },

@@ -15,7 +15,8 @@ export function logsHandlers(
         (requestSignal) => clusters.engine(connectionId, requestSignal),
         query,
         signal,
-        async (nodeId, requestSignal) => (await links.hostUnlessRefused(connectionId, nodeId, requestSignal)).engine(requestSignal),
+        async (nodeId, requestSignal) =>
+          (await links.hostUnlessRefused(connectionId, nodeId, requestSignal)).engine(requestSignal),
       ),
     search: ({ connectionId, ...query }, { signal }) =>
       searchHistory(

@@ -96,14 +96,17 @@ it('serves the same metrics through REST and Prometheus', async () => {
   await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const host = await startTestHost(app.handlers)
   try {
-    const data = async (path: string): Promise<unknown> => (await sendRequest(host, 'GET', path)).json?.['data']
+    const data = async (path: string): Promise<unknown> =>
+      (await sendRequest(host, 'GET', path)).json?.['data']
     const now = responseSchema.parse(await data('/api/swarm/metrics'))
     expect(now.nodes).toHaveLength(5)
     expect(now.services).toHaveLength(12)
     const [node] = now.nodes
     for (const path of [`nodes/${node?.id}`, `nodes/${node?.name}`, 'services/shop_web'])
       expect(metricsHistory.parse(await data(`/api/swarm/${path}/metrics?range=1h`)).cpu[0]?.name).toBe('')
-    expect((await sendRequest(host, 'GET', '/api/swarm/services/shop_web/metrics?range=2h')).json).toMatchObject({
+    expect(
+      (await sendRequest(host, 'GET', '/api/swarm/services/shop_web/metrics?range=2h')).json,
+    ).toMatchObject({
       code: 'input.invalid',
       field: 'range',
     })

@@ -41,6 +41,8 @@ it('gives no estimate if the disk would not fill up within a day', async () => {
     lastHour: async () => grown(0.2 * GIB),
   })
   disks.explain([pressure], 0)
-  await vi.waitFor(() => expect(disks.explain([pressure], 1)[0]?.disk).toEqual({ parts: usage, fullInMs: null }))
+  await vi.waitFor(() =>
+    expect(disks.explain([pressure], 1)[0]?.disk).toEqual({ parts: usage, fullInMs: null }),
+  )
   expect(growthOf({ times: [0, 5 * MINUTE_MS], used: [0, GIB] })).toBe(0)
 })

@@ -42,7 +42,10 @@ export class DiskAnalyzer {
       if (known === undefined || now - known.checkedAt >= HOUR_MS) void this.#analyze(pressure.id, now, known)
       if (known === undefined) return pressure
       const fullInMs = known.growth > 0 ? pressure.left / known.growth : Infinity
-      return { ...pressure, disk: { parts: known.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null } }
+      return {
+        ...pressure,
+        disk: { parts: known.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null },
+      }
     })
   }
 

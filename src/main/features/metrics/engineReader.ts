@@ -47,7 +47,11 @@ export class EngineReader implements Reader {
   async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading> {
     if (this.#latest !== null && performance.now() < this.#cooldownUntil) return this.#latest
     const startedAt = performance.now()
-    const response = await requestJson(this.#engine, { path: '/info', about: 'the system information' }, signal)
+    const response = await requestJson(
+      this.#engine,
+      { path: '/info', about: 'the system information' },
+      signal,
+    )
     const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, response, 'the system information')
     const tasks = await readContainerStats(this.#engine, containers, signal, memoryTotal)
     const now = performance.now()

@@ -47,7 +47,9 @@ export class HostMonitor {
       const isDue = known === undefined || now - known.checkedAt >= (ready ? HOUR_MS : LOST_NODE_INTERVAL_MS)
       if (isDue || known.ready !== ready) void this.#checkHost(id, hostname, ready, now)
     }
-    const medianOffsetMs = median([...this.#known.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []))
+    const medianOffsetMs = median(
+      [...this.#known.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []),
+    )
     return [...this.#known].flatMap(([id, known]) => {
       if (!known.ready)
         return known.lost === null ? [] : [{ kind: 'lost', id, amount: 0, left: 0, ...known.lost }]
@@ -57,7 +59,14 @@ export class HostMonitor {
   }
 
   async #checkHost(id: string, hostname: string, ready: boolean, checkedAt: number): Promise<void> {
-    const empty = { askedAt: checkedAt, ready, clockOffsetMs: null, certificate: null, ipvs: null, lost: null }
+    const empty = {
+      askedAt: checkedAt,
+      ready,
+      clockOffsetMs: null,
+      certificate: null,
+      ipvs: null,
+      lost: null,
+    }
     const before = this.#known.get(id)
     this.#known.set(id, before?.ready === ready ? { ...before, checkedAt } : empty)
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
@@ -70,7 +79,8 @@ export class HostMonitor {
       const found = ready ? await readMachine(host, signal) : { lost: await probeLostNode(host, signal) }
       if (this.#known.has(id)) this.#known.set(id, { ...empty, ...found })
     } catch (error) {
-      if (!ready && this.#known.has(id)) this.#known.set(id, { ...empty, lost: describeProbeError(error, hostname) })
+      if (!ready && this.#known.has(id))
+        this.#known.set(id, { ...empty, lost: describeProbeError(error, hostname) })
     } finally {
       release()
     }
@@ -79,7 +89,9 @@ export class HostMonitor {
 
 function checkClock(id: string, { clockOffsetMs }: HostCheck, medianOffsetMs: number): ResourcePressure[] {
   const off = (clockOffsetMs ?? medianOffsetMs) - medianOffsetMs
-  return Math.abs(off) < MAX_CLOCK_SKEW_MS ? [] : [{ kind: 'clockApart', id, amount: Math.round(off / 1000), left: 0 }]
+  return Math.abs(off) < MAX_CLOCK_SKEW_MS
+    ? []
+    : [{ kind: 'clockApart', id, amount: Math.round(off / 1000), left: 0 }]
 }
 
 function checkCertificate(id: string, { certificate }: HostCheck, now: number): ResourcePressure[] {

@@ -43,7 +43,9 @@ export function createMetricsFeature(
   const watched = (): Set<string> => {
     const ids = clusters.all().map(({ id }) => id)
     return selectClusters(
-      ids.filter((id) => store.swarms.get(id) !== null && !clusters.route(id).parked).sort(metrics.byLastViewed),
+      ids
+        .filter((id) => store.swarms.get(id) !== null && !clusters.route(id).parked)
+        .sort(metrics.byLastViewed),
       (id) => nodeLinks.known(id).length,
     )
   }

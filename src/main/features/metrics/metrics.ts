@@ -253,7 +253,10 @@ export class Metrics {
     const publishPressures = (): void => {
       // OOM kills are reported even if metrics are not being collected.
       if (latest === null)
-        return setPressures(connectionId, pressures.update({ at: new Date().toISOString(), nodes: [], tasks: [] }))
+        return setPressures(
+          connectionId,
+          pressures.update({ at: new Date().toISOString(), nodes: [], tasks: [] }),
+        )
       const { figures: metrics, state } = latest
       const at = Date.parse(metrics.at)
       setPressures(connectionId, [
@@ -269,7 +272,8 @@ export class Metrics {
         openReader(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
       onRound: (metrics, state) => {
         const to = Date.parse(metrics.at)
-        const from = to - last > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs) ? to - FIRST_SAMPLE_SPAN_MS : last
+        const from =
+          to - last > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs) ? to - FIRST_SAMPLE_SPAN_MS : last
         const samples = toSamples(metrics, state, new Date(last).toISOString())
         last = to
         history.add({ connectionId, from, to, samples, paceMs: metrics.paceMs })

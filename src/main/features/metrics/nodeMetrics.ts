@@ -12,7 +12,11 @@ export function computeNodeMetrics(nodeId: string, { before, now }: ReadingPair)
   const { machine } = now
   const previous = before?.machine ?? null
   const rateOf = (counter: 'networkReceived' | 'networkSent'): number | null =>
-    bytesPerSecond(previous?.[counter] ?? null, machine[counter], before === null ? 0 : now.clock - before.clock)
+    bytesPerSecond(
+      previous?.[counter] ?? null,
+      machine[counter],
+      before === null ? 0 : now.clock - before.clock,
+    )
   return {
     nodeId,
     at: new Date(now.at).toISOString(),
@@ -45,7 +49,11 @@ export function percent(previous: TimeUsage | null | undefined, current: TimeUsa
   return rounded(Math.min(100, (100 * (current.used - previous.used)) / (current.of - previous.of)))
 }
 
-export function bytesPerSecond(previous: number | null, current: number | null, seconds: number): number | null {
+export function bytesPerSecond(
+  previous: number | null,
+  current: number | null,
+  seconds: number,
+): number | null {
   const rate = perSecond(previous, current, seconds)
   return rate === null ? null : Math.round(rate)
 }

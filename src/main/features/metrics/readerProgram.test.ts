@@ -58,7 +58,8 @@ const machine = {
   'sys/class/net/ens5/device/vendor': '',
   'sys/class/net/docker0/address': '',
 }
-const containerNetDev = '  eth0: 1000 1 0 0 0 0 0 0 2000 1\n  eth1: 10 1 0 0 0 0 0 0 20 1\n    lo: 7 0 0 0 0 0 0 0 7 0\n'
+const containerNetDev =
+  '  eth0: 1000 1 0 0 0 0 0 0 2000 1\n  eth1: 10 1 0 0 0 0 0 0 20 1\n    lo: 7 0 0 0 0 0 0 0 7 0\n'
 const containers = [
   { id: 't1', serviceId: 's1', containerId: id },
   { id: 't2', serviceId: 's1', containerId: other },

@@ -45,7 +45,10 @@ export function recordInBackground(deps: BackgroundRecordingDeps): () => void {
 }
 
 /** Selects the first cluster regardless of size, then as many others as fit. @param sizeOf the node count */
-export function selectClusters(connectionIds: readonly string[], sizeOf: (id: string) => number): Set<string> {
+export function selectClusters(
+  connectionIds: readonly string[],
+  sizeOf: (id: string) => number,
+): Set<string> {
   let budget = MAX_BACKGROUND_NODES
   return new Set(
     connectionIds.filter((id, at) => {

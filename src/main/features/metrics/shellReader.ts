@@ -116,20 +116,26 @@ class ShellReader implements Reader {
     const gone = [...this.#numbers].filter(([id]) => !currentIds.has(id))
     for (const [id] of gone) this.#numbers.delete(id)
     const newIds = [...currentIds].filter((id) => !this.#numbers.has(id))
-    const first = this.#hasLocatedCgroups || newIds.length === 0 ? null : await this.#findRunning(newIds, signal)
+    const first =
+      this.#hasLocatedCgroups || newIds.length === 0 ? null : await this.#findRunning(newIds, signal)
     // No container is running yet, regardless of what the swarm reports.
     if (!this.#hasLocatedCgroups && first === null) return []
     this.#hasLocatedCgroups = true
-    const added = (first === null ? newIds : [first.id, ...newIds.filter((id) => id !== first.id)]).map((id) => {
-      this.#next += 1
-      this.#numbers.set(id, this.#next)
-      return `+ ${this.#next} ${id}${id === first?.id ? ` ${first.pid}` : ''}`
-    })
+    const added = (first === null ? newIds : [first.id, ...newIds.filter((id) => id !== first.id)]).map(
+      (id) => {
+        this.#next += 1
+        this.#numbers.set(id, this.#next)
+        return `+ ${this.#next} ${id}${id === first?.id ? ` ${first.pid}` : ''}`
+      },
+    )
     return [...gone.map(([, number]) => `- ${number}`), ...added]
   }
 
   /** The first container that has a PID. */
-  async #findRunning(ids: readonly string[], signal: AbortSignal): Promise<{ id: string; pid: number } | null> {
+  async #findRunning(
+    ids: readonly string[],
+    signal: AbortSignal,
+  ): Promise<{ id: string; pid: number } | null> {
     const engine = await this.#host.engine(signal)
     for (const id of ids) {
       const request = { path: `/containers/${id}/json`, about: `container ${id.slice(0, 12)}` }

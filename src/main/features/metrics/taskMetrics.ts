@@ -47,7 +47,8 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     this.#serviceIds = []
     let row = -1
     let earlier = -1
-    const previous = (at: number): number | null => (earlier < 0 ? null : nanToNull(before.rows[earlier * ROW_WIDTH + at]))
+    const previous = (at: number): number | null =>
+      earlier < 0 ? null : nanToNull(before.rows[earlier * ROW_WIDTH + at])
     const put = (at: number, value: number | null = null): void => {
       this.#rows[row * ROW_WIDTH + at] = value ?? NaN
     }
@@ -68,7 +69,10 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
       const used = previous(column.throttledPeriods)
       const of = previous(column.periods)
       put(column.cpuPercent, cores === null ? null : rounded(cores * 100))
-      put(column.throttledPercent, percent(used === null || of === null ? null : { used, of }, task.throttled))
+      put(
+        column.throttledPercent,
+        percent(used === null || of === null ? null : { used, of }, task.throttled),
+      )
       put(column.memoryUsed, task.memoryUsed)
       put(column.memoryLimit, task.memoryLimit)
       put(column.oomKills, task.oomKills)
@@ -94,7 +98,10 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
   }
 
   /** @param running running task counts by service id. Tasks of other services are ignored. */
-  static byService(nodes: readonly NodeTaskMetrics[], running: ReadonlyMap<string, number>): ServiceMetrics[] {
+  static byService(
+    nodes: readonly NodeTaskMetrics[],
+    running: ReadonlyMap<string, number>,
+  ): ServiceMetrics[] {
     const indexes = new Map([...running.keys()].map((id, at) => [id, at]))
     const measured = new Uint32Array(running.size)
     const sums = new Float64Array(running.size * SUMMED_COLUMNS)

@@ -15,7 +15,10 @@ const create = defineAction<'network.create'>({
 const remove = defineAction<'network.remove'>({
   preview: async (action, { engine, signal }) => {
     const context = await readNetworkContext(engine, action.network, signal)
-    return { ...removeNetworkPreview(context), commands: commandLine({ ...action, network: context.network.name }) }
+    return {
+      ...removeNetworkPreview(context),
+      commands: commandLine({ ...action, network: context.network.name }),
+    }
   },
   run: (action, { engine, signal }) => removeNetwork(engine, action, signal),
 })

@@ -10,6 +10,11 @@ export function networksHandlers(
 ): Handlers['networks'] {
   return {
     get: async ({ connectionId, network }, { signal }) =>
-      readNetworkDetails(await clusters.engine(connectionId, signal), network, nodeHost(connectionId), signal),
+      readNetworkDetails(
+        await clusters.engine(connectionId, signal),
+        network,
+        nodeHost(connectionId),
+        signal,
+      ),
   }
 }

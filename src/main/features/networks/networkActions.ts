@@ -148,10 +148,14 @@ export function assertRemovable({ network: { name, ingress }, services, containe
   if (services.length > 0) {
     const singular = ingress ? 'publishes ports through it' : 'is attached to it'
     const plural = ingress ? 'publish ports through it' : 'are attached to it'
-    throw new AppError('object.inUse', `${formatList(services, 6)} ${services.length === 1 ? singular : plural}.`, {
-      hint: 'Detach or remove the services that use the network first.',
-      details: { services },
-    })
+    throw new AppError(
+      'object.inUse',
+      `${formatList(services, 6)} ${services.length === 1 ? singular : plural}.`,
+      {
+        hint: 'Detach or remove the services that use the network first.',
+        details: { services },
+      },
+    )
   }
   if (containers.length > 0) {
     throw new AppError(

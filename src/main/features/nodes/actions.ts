@@ -26,7 +26,10 @@ import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { refuseFloatingDatabases } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 
-async function readNodeContext(reference: string, { engine, tools, signal }: ActionContext): Promise<NodeContext> {
+async function readNodeContext(
+  reference: string,
+  { engine, tools, signal }: ActionContext,
+): Promise<NodeContext> {
   const state = await tools.clusterState(signal)
   const node = await getNode(engine, reference, signal)
   const tasks = await listNodeTasks(engine, node.id, signal)
@@ -34,9 +37,13 @@ async function readNodeContext(reference: string, { engine, tools, signal }: Act
 }
 
 /** Waits for a leader election to finish, for example after a role change. */
-const waitForLeader = ({ engine, signal }: ActionContext) => retryDuringElection(() => listNodes(engine, signal), signal)
+const waitForLeader = ({ engine, signal }: ActionContext) =>
+  retryDuringElection(() => listNodes(engine, signal), signal)
 
-async function checkUnattendedDrain(reference: string, { engine, tools, signal }: ActionContext): Promise<void> {
+async function checkUnattendedDrain(
+  reference: string,
+  { engine, tools, signal }: ActionContext,
+): Promise<void> {
   if (tools.caller.ruleId === undefined) return
   const node = await retryDuringElection(() => getNode(engine, reference, signal), signal)
   if (node.availability === 'drain') return
@@ -98,14 +105,19 @@ const role = defineAction<'node.role'>({
   run: async (action, context) => {
     await waitForLeader(context)
     const { engine, tools, signal } = context
-    await Promise.all([checkPromotion(engine, action, tools, signal), checkDemotion(engine, action, tools, signal)])
+    await Promise.all([
+      checkPromotion(engine, action, tools, signal),
+      checkDemotion(engine, action, tools, signal),
+    ])
     return changeRole(engine, action, signal)
   },
 })
 
 const drain = defineAction<'node.drain'>({
   preview: async (action, { engine, tools, signal }) =>
-    runInSlices(drainPreview(action, await readDrainContext(engine, await tools.clusterState(signal), action, signal))),
+    runInSlices(
+      drainPreview(action, await readDrainContext(engine, await tools.clusterState(signal), action, signal)),
+    ),
   run: async (action, context) => {
     await waitForLeader(context)
     await checkUnattendedDrain(action.node, context)
@@ -118,7 +130,10 @@ const remove = defineAction<'node.remove'>({
     const state = await tools.clusterState(signal)
     const connectedNodeId = state.info?.nodeId ?? null
     const nodeContext = await readDrainContext(engine, state, action, signal)
-    const reachability = nodeContext.node.id === connectedNodeId ? null : await checkReachabilityForLeave(tools, nodeContext.node, signal)
+    const reachability =
+      nodeContext.node.id === connectedNodeId
+        ? null
+        : await checkReachabilityForLeave(tools, nodeContext.node, signal)
     return runInSlices(removePreview(action, { ...nodeContext, connected: connectedNodeId }, reachability))
   },
   run: async (action, context) => {

@@ -1,7 +1,12 @@
 import { beforeAll, expect, test } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { startFakeSwarm, threeManagerNodes, run, leaderAndTwoWorkers } from '../../../testing/nodes/nodeActionFixture.ts'
+import {
+  startFakeSwarm,
+  threeManagerNodes,
+  run,
+  leaderAndTwoWorkers,
+} from '../../../testing/nodes/nodeActionFixture.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -11,7 +16,10 @@ beforeAll(startFastClock)
 async function swarmWithRestartedManager(agoMs: number) {
   const restarted = rawNode('node3', 'manager')
   restarted.UpdatedAt = new Date(Date.now() - agoMs).toISOString()
-  return { back: restarted, on: await startFakeSwarm({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), restarted] }) }
+  return {
+    back: restarted,
+    on: await startFakeSwarm({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), restarted] }),
+  }
 }
 
 test('promoting changes only the role, using the version that was read', async () => {
@@ -76,7 +84,9 @@ test.each([
     path.endsWith('/update')
       ? { status, body: { message: `rpc error: code = FailedPrecondition desc = ${message}` } }
       : undefined
-  await expect(run(swarm, { kind: 'node.role', node: 'node2', role: 'worker' })).rejects.toMatchObject({ code })
+  await expect(run(swarm, { kind: 'node.role', node: 'node2', role: 'worker' })).rejects.toMatchObject({
+    code,
+  })
 })
 
 test('does not report a conflict if Docker applied the promotion but timed out', async () => {

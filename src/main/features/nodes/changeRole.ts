@@ -19,7 +19,11 @@ import { pause } from '../../../shared/util/pause.ts'
  * Errors: `engine.conflict` if the role no longer matches `from`; `swarm.quorumAtRisk` if an unforced demotion
  * would break the quorum, or if Docker refuses it; `swarm.lastManager`.
  */
-export async function changeRole(engine: Engine, action: RoleAction, signal: AbortSignal): Promise<AcceptedAction> {
+export async function changeRole(
+  engine: Engine,
+  action: RoleAction,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
   const { role, from, force } = action
   const [node, nodes, membership] = await Promise.all([
     getNode(engine, action.node, signal),

@@ -11,10 +11,18 @@ afterEach(async () => {
 })
 
 const startDemotion = (fake: FakeSwarm) =>
-  changeRoleWithRetry(fake.tools, { id: 'id-node1', hostname: 'node1' }, 'worker', false, new AbortController().signal)
+  changeRoleWithRetry(
+    fake.tools,
+    { id: 'id-node1', hostname: 'node1' },
+    'worker',
+    false,
+    new AbortController().signal,
+  )
 
 /** Demotes node1 on a fast clock that still leaves the fake engine enough time to respond. */
-async function demoteLeader(fake: FakeSwarm): Promise<{ readonly messages: string[]; readonly seconds: number }> {
+async function demoteLeader(
+  fake: FakeSwarm,
+): Promise<{ readonly messages: string[]; readonly seconds: number }> {
   vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
   const startedAt = Date.now()
   const messages: string[] = []

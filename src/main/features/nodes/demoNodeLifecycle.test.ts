@@ -47,7 +47,10 @@ async function readState(): Promise<ClusterState> {
 }
 const nodeHost = async (id: string) => simulatedHost('the demo', id, async () => engine)
 
-async function runToEnd(input: ActionInput, tools: Partial<ActionTools> = {}): Promise<FollowStatus | undefined> {
+async function runToEnd(
+  input: ActionInput,
+  tools: Partial<ActionTools> = {},
+): Promise<FollowStatus | undefined> {
   const actionTools = toolsWith({ clusterState: readState, nodeHost, ...tools })
   const { follow: next, target } = await runAction(action.parse(input), {
     engine,

@@ -3,7 +3,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import { runToCompletion } from '../../../testing/runToCompletion.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { drainPreview } from './drainPreview.ts'
-import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
+import {
+  requirementsOf,
+  byId,
+  manager,
+  nodeOf,
+  serviceOf,
+  taskOf,
+} from '../../../testing/services/swarmFixtures.ts'
 
 const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
 const replicated = (count: number) => ({ mode: { kind: 'replicated', replicas: count } }) as const
@@ -22,7 +29,10 @@ function createContext(overrides: Partial<DrainContext> = {}): DrainContext {
 const drain = (
   context: DrainContext,
   overrides: { scaleUpFirst?: boolean; from?: 'active' | 'pause' | 'drain' } = {},
-) => runToCompletion(drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...overrides }, context))
+) =>
+  runToCompletion(
+    drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...overrides }, context),
+  )
 const previewLines = (context: DrainContext, overrides = {}) =>
   drain(context, overrides).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 /** A single service, web, whose only task is on node3. */
@@ -53,7 +63,10 @@ test('lists the tasks that move and the downtime, and notes that the node accept
 test('lists the task count and eligible nodes of each service', () => {
   const context = createContext({
     services: byId([
-      serviceOf('web', { ...replicated(3), ...requirementsOf({ Placement: { Constraints: ['node.role==worker'] } }) }),
+      serviceOf('web', {
+        ...replicated(3),
+        ...requirementsOf({ Placement: { Constraints: ['node.role==worker'] } }),
+      }),
       serviceOf('agent', { mode: { kind: 'global' } }),
     ]),
     tasks: [
@@ -93,7 +106,8 @@ test('subtracts reserved memory and reports the shortfall', () => {
     nodeOf('node2', { memoryBytes: 2 ** 30 }),
     nodeOf('node3'),
   ])
-  const reserving = (gib: number) => requirementsOf({ Resources: { Reservations: { MemoryBytes: gib * 2 ** 30 } } })
+  const reserving = (gib: number) =>
+    requirementsOf({ Resources: { Reservations: { MemoryBytes: gib * 2 ** 30 } } })
   const context = createContext({
     nodes,
     services: byId([serviceOf('web', reserving(2)), serviceOf('db', reserving(3))]),
@@ -166,7 +180,9 @@ test('excludes nodes on which any service already uses the host port', () => {
 
 test('excludes nodes that have reached the maximum replicas per node', () => {
   const context = createContext({
-    services: byId([serviceOf('web', { ...replicated(3), ...requirementsOf({ Placement: { MaxReplicas: 1 } }) })]),
+    services: byId([
+      serviceOf('web', { ...replicated(3), ...requirementsOf({ Placement: { MaxReplicas: 1 } }) }),
+    ]),
     tasks: [taskOf('web.1', 'node3'), taskOf('web.2', 'node1'), taskOf('web.3', 'node2')],
   })
   expect(unplacedReason(context)).toMatch(/^node1 is at its maximum of 1 replica/)
@@ -174,7 +190,9 @@ test('excludes nodes that have reached the maximum replicas per node', () => {
 
 test('excludes nodes with another architecture or without the volume plugin', () => {
   const arm = { Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } }
-  expect(unplacedReason(webWithTemplate(arm))).toMatch(/^node1 is linux\/x86_64, for which the image is not made/)
+  expect(unplacedReason(webWithTemplate(arm))).toMatch(
+    /^node1 is linux\/x86_64, for which the image is not made/,
+  )
   const amd = { Placement: { Platforms: [{ Architecture: 'amd64', OS: 'linux' }] } }
   expect(unplacedReason(webWithTemplate(amd))).toBe('')
   const mount = {
@@ -327,7 +345,9 @@ test('notes that the node is the last active one and stays a manager', () => {
 
 test('only waits for the remaining tasks if the node is already set to drain', () => {
   const nodes = byId([nodeOf('node1'), nodeOf('node3', { availability: 'drain' })])
-  expect(previewLines(createContext({ nodes, tasks: [] }))).toEqual(['Nothing changes. node3 is already drained.'])
+  expect(previewLines(createContext({ nodes, tasks: [] }))).toEqual([
+    'Nothing changes. node3 is already drained.',
+  ])
   expect(previewLines(createContext({ nodes }))).toEqual([
     '1 task is still on the node. node3 is already set to drain. Swarmdeck waits until it is empty.',
   ])

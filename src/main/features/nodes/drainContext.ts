@@ -31,7 +31,9 @@ export async function readDrainContext(
   const currentTasks = liveTasks(await readTasks(engine, filters, names, signal))
   const cachedTasks = [...state.tasks.values()]
   const serviceIds = new Set(
-    [...cachedTasks.filter(({ nodeId }) => nodeId === node.id), ...currentTasks].map(({ serviceId }) => serviceId),
+    [...cachedTasks.filter(({ nodeId }) => nodeId === node.id), ...currentTasks].map(
+      ({ serviceId }) => serviceId,
+    ),
   )
   const affected = services.filter(({ id }) => serviceIds.has(id))
   const fresh = await listTasksOf(engine, affected, nodes, signal)
@@ -45,6 +47,9 @@ export async function readDrainContext(
         .filter((id) => id !== node.id),
     ),
     services: new Map(services.map((each) => [each.id, each])),
-    tasks: [...cachedTasks.filter(({ serviceId }) => !serviceIds.has(serviceId)), ...[...fresh.values()].flat()],
+    tasks: [
+      ...cachedTasks.filter(({ serviceId }) => !serviceIds.has(serviceId)),
+      ...[...fresh.values()].flat(),
+    ],
   }
 }

@@ -43,12 +43,16 @@ export function describeDrain(
 }
 
 /** A replicated service whose tasks are not replaced. */
-const isNotRestarted = ({ fate, service }: ServiceMove): boolean => fate === 'ends' && service.mode.kind === 'replicated'
+const isNotRestarted = ({ fate, service }: ServiceMove): boolean =>
+  fate === 'ends' && service.mode.kind === 'replicated'
 const countTasks = (moves: readonly ServiceMove[]): number => moves.reduce((sum, { tasks }) => sum + tasks, 0)
-const formatNames = (moves: readonly ServiceMove[]): string => formatList(moves.map(({ service }) => service.name))
+const formatNames = (moves: readonly ServiceMove[]): string =>
+  formatList(moves.map(({ service }) => service.name))
 /** Returns entries such as `cache of web`. */
-const listPerService = (moves: readonly ServiceMove[], getItems: (move: ServiceMove) => readonly string[]): string[] =>
-  moves.flatMap((move) => getItems(move).map((each) => `${each} of ${move.service.name}`))
+const listPerService = (
+  moves: readonly ServiceMove[],
+  getItems: (move: ServiceMove) => readonly string[],
+): string[] => moves.flatMap((move) => getItems(move).map((each) => `${each} of ${move.service.name}`))
 
 function describeMoves(moves: readonly ServiceMove[]): Consequence[] {
   if (moves.length === 0) return []
@@ -102,7 +106,10 @@ function describeJobs(moves: readonly ServiceMove[]): Consequence[] {
   ]
 }
 
-function describeDowntime({ moves, scaleUps, notScaled, hasOtherNodes }: DrainPlan, scaleUpFirst: boolean | null): Consequence[] {
+function describeDowntime(
+  { moves, scaleUps, notScaled, hasOtherNodes }: DrainPlan,
+  scaleUpFirst: boolean | null,
+): Consequence[] {
   const ended = moves.filter(isNotRestarted).map(({ service }) => service.name)
   const unprotected = notScaled.filter(({ name }) => !ended.includes(name))
   const all = [...scaleUps, ...unprotected].map(({ name }) => name)

@@ -55,7 +55,9 @@ test('removing several nodes names the only one that stays active', async () => 
     together: ['node3', 'node4'],
     force: true,
   }
-  expect(await previewLines(fake, removal)).toContain('Without node2, node3 and node4, only node1 stays active.')
+  expect(await previewLines(fake, removal)).toContain(
+    'Without node2, node3 and node4, only node1 stays active.',
+  )
 })
 
 test('nodes drained together share the remaining capacity', async () => {

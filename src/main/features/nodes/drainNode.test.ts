@@ -1,6 +1,12 @@
 import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { startFakeSwarm, run, stepStates, runSteps, leaderAndTwoWorkers } from '../../../testing/nodes/nodeActionFixture.ts'
+import {
+  startFakeSwarm,
+  run,
+  stepStates,
+  runSteps,
+  leaderAndTwoWorkers,
+} from '../../../testing/nodes/nodeActionFixture.ts'
 import type { FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
@@ -95,7 +101,8 @@ test('does not scale up twice after a lost response', async () => {
   }
   swarm.intercept = ({ method, path }) => {
     // The update is applied, but the caller gets an error.
-    if (method !== 'POST' || path !== '/services/id-web/update' || swarm.changes().length !== 2) return undefined
+    if (method !== 'POST' || path !== '/services/id-web/update' || swarm.changes().length !== 2)
+      return undefined
     const service = swarm.services.get('id-web')
     if (service !== undefined) service.Spec.Mode.Replicated.Replicas = 2
     swarm.onChange()

@@ -9,7 +9,14 @@ import { staleValueError } from '../services/index.ts'
 import { getNodeReference } from './nodeCommands.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { changeNode, hostnameOf } from './rawNode.ts'
-import { retryRequest, runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import {
+  retryRequest,
+  runSteps,
+  watch,
+  type StepProgress,
+  type Outcome,
+  type Step,
+} from '../../core/actions/steps.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainPlan } from './drainPlan.ts'
@@ -36,9 +43,12 @@ export async function drainNode(
   const scaleUps = action.scaleUpFirst && previous !== 'drain' ? plan.scaleUps : []
   const isImmediate = previous === 'drain' || (scaleUps.length === 0 && together.size === 0)
   const initialAvailability: Availability = isImmediate ? 'drain' : 'pause'
-  if (previous !== initialAvailability) await setAvailability(engine, node, initialAvailability, previous, signal)
+  if (previous !== initialAvailability)
+    await setAvailability(engine, node, initialAvailability, previous, signal)
   const scaleUp = scaleUps.length === 0 ? null : createTemporaryScaleUp(scaleUps, tools.replicaJournal)
-  const status: NodeOperationStatus = { summary: initialAvailability === 'pause' ? `${hostname} is paused` : `${hostname} is set to drain` }
+  const status: NodeOperationStatus = {
+    summary: initialAvailability === 'pause' ? `${hostname} is paused` : `${hostname} is set to drain`,
+  }
   const steps: Step[] = isImmediate
     ? [
         completedStep(

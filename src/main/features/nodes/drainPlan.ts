@@ -89,14 +89,17 @@ export interface DrainPlan {
 /** A cluster can have 100,000 tasks, so they are indexed in batches. */
 const TASKS_PER_BATCH = 1_000
 
-export function* buildPlacementIndex(context: Pick<DrainContext, 'nodes' | 'tasks' | 'services'>): SliceableWork<PlacementIndex> {
+export function* buildPlacementIndex(
+  context: Pick<DrainContext, 'nodes' | 'tasks' | 'services'>,
+): SliceableWork<PlacementIndex> {
   const { nodes, services } = context
   const loads = new Map<string, Load>()
   const tasks = new Map<string, Map<string, number>>()
   const runsOn = new Map<string, Set<string | null>>()
   const suitableCache = new Map<string, readonly SwarmNode[]>()
   const suitable = (service: Service): readonly SwarmNode[] => {
-    const found = suitableCache.get(service.id) ?? [...nodes.values()].filter((node) => isSuitable(node, service))
+    const found =
+      suitableCache.get(service.id) ?? [...nodes.values()].filter((node) => isSuitable(node, service))
     suitableCache.set(service.id, found)
     return found
   }
@@ -114,7 +117,8 @@ export function* buildPlacementIndex(context: Pick<DrainContext, 'nodes' | 'task
 }
 
 /** Checks the node as if it were empty, so only permanent obstacles and oversized tasks count. */
-const isSuitable = (node: SwarmNode, service: Service): boolean => findPlacementFailure(node, service) === null
+const isSuitable = (node: SwarmNode, service: Service): boolean =>
+  findPlacementFailure(node, service) === null
 
 /** A prediction from the current state. Docker's scheduler makes the actual decision. */
 export function* planDrain(context: DrainContext): SliceableWork<DrainPlan> {
@@ -132,13 +136,18 @@ export function* planDrain(context: DrainContext): SliceableWork<DrainPlan> {
         ? [{ id: service.id, name: service.name, from: service.mode.replicas, to: service.mode.replicas + 1 }]
         : [],
     ),
-    notScaled: candidates.flatMap(({ move, why }) => (why === null ? [] : [{ name: move.service.name, why }])),
+    notScaled: candidates.flatMap(({ move, why }) =>
+      why === null ? [] : [{ name: move.service.name, why }],
+    ),
     hasOtherNodes: together.size > 0,
   }
 }
 
 /** Predicts where each service's tasks on the node would go. Sorted by service name. */
-export function* planMoves(context: DrainContext, placement: PlacementIndex): SliceableWork<readonly ServiceMove[]> {
+export function* planMoves(
+  context: DrainContext,
+  placement: PlacementIndex,
+): SliceableWork<readonly ServiceMove[]> {
   const { node, nodes, together, services } = context
   const others = [...nodes.values()].filter(({ id }) => id !== node.id && !together.has(id))
   const capacity = new CapacityTracker(placement.loads)
@@ -159,13 +168,17 @@ export function* planMoves(context: DrainContext, placement: PlacementIndex): Sl
 }
 
 /** Orders nodes drained together by id, so that all their plans agree. */
-const earlierNodeIds = ({ node, together }: DrainContext): string[] => [...together].filter((id) => id < node.id).sort()
+const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
+  [...together].filter((id) => id < node.id).sort()
 
 /**
  * Plans only the services that run solely on this node. Skips the full simulation for a service that would fit
  * on another node even if this node's entire load moved there first.
  */
-export function* planSingleNodeMoves(context: DrainContext, placement: PlacementIndex): SliceableWork<readonly ServiceMove[]> {
+export function* planSingleNodeMoves(
+  context: DrainContext,
+  placement: PlacementIndex,
+): SliceableWork<readonly ServiceMove[]> {
   const { node, nodes, services } = context
   const leaving = placement.loads.get(node.id) ?? emptyLoad()
   const isCertainToFit = (service: Service): boolean => {
@@ -257,7 +270,9 @@ function planMove(
   const moves = fate === 'moves'
   const hasCapacity = (other: SwarmNode): boolean => hasRoom(other, service, capacity.loadOn(other.id))
   const to = moves
-    ? suitable(service).filter((other) => other.id !== node.id && !together.has(other.id) && hasCapacity(other))
+    ? suitable(service).filter(
+        (other) => other.id !== node.id && !together.has(other.id) && hasCapacity(other),
+      )
     : []
   const common = {
     ...findDataLeftBehind(service, fate),

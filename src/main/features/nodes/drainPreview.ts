@@ -13,7 +13,10 @@ import type { PreviewBody } from '../../core/actions/define.ts'
 export type DrainAction = ActionOf<'node.drain'>
 
 /** Errors: `engine.conflict` if the availability no longer matches `from`. */
-export function* drainPreview({ from, scaleUpFirst }: DrainAction, context: DrainContext): SliceableWork<PreviewBody> {
+export function* drainPreview(
+  { from, scaleUpFirst }: DrainAction,
+  context: DrainContext,
+): SliceableWork<PreviewBody> {
   const { node } = context
   const { hostname } = node
   assertAvailabilityUnchanged(node, from)
@@ -23,7 +26,10 @@ export function* drainPreview({ from, scaleUpFirst }: DrainAction, context: Drai
     subject: hostname,
     title: `Drain ${hostname}?`,
     intro: '',
-    commands: drainCommands(getNodeReference(node, context.nodes.values()), scaleUpFirst ? plan.scaleUps : []),
+    commands: drainCommands(
+      getNodeReference(node, context.nodes.values()),
+      scaleUpFirst ? plan.scaleUps : [],
+    ),
     confirm: `Drain ${hostname}`,
     destructive: taskCount > 0,
     typedName: null,
@@ -56,7 +62,10 @@ export function* drainPreview({ from, scaleUpFirst }: DrainAction, context: Drai
   }
 }
 
-export function assertAvailabilityUnchanged({ hostname, availability }: SwarmNode, from: DrainAction['from']): void {
+export function assertAvailabilityUnchanged(
+  { hostname, availability }: SwarmNode,
+  from: DrainAction['from'],
+): void {
   if (from !== undefined && from !== availability) {
     throw staleValueError(`The availability of ${hostname}`, from, availability)
   }

@@ -4,7 +4,12 @@ import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { FailureCause } from '../../../shared/model/failure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { hostPortsOf, findPlacementFailure, type Obstacle, type PlacementFailure } from '../../../shared/swarm/placement.ts'
+import {
+  hostPortsOf,
+  findPlacementFailure,
+  type Obstacle,
+  type PlacementFailure,
+} from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { DrainContext, PlacementIndex, ServiceMove } from './drainPlan.ts'
@@ -18,7 +23,11 @@ export const toNodeRef = (node: SwarmNode) => ({ id: node.id, name: nameOf(node)
 
 /** Whether losing this node would break the quorum. False if the quorum is already lost. */
 export function breaksQuorum(nodes: FailureAnalysisState['nodes'], { manager, state }: SwarmNode): boolean {
-  return manager?.reachability === 'reachable' && state === 'ready' && faultToleranceOf(quorumOf(nodes.values())) === 0
+  return (
+    manager?.reachability === 'reachable' &&
+    state === 'ready' &&
+    faultToleranceOf(quorumOf(nodes.values())) === 0
+  )
 }
 
 export const acceptsTasks = ({ state, availability }: SwarmNode): boolean =>
@@ -32,7 +41,12 @@ export interface ServiceImpact {
 }
 
 /** Returns null for jobs, whose tasks are not replicas. A global service loses only this node's task. */
-export function impactOf(move: ServiceMove, node: SwarmNode, placement: PlacementIndex, quorumLost: boolean): ServiceImpact | null {
+export function impactOf(
+  move: ServiceMove,
+  node: SwarmNode,
+  placement: PlacementIndex,
+  quorumLost: boolean,
+): ServiceImpact | null {
   const { service, tasks, fate, runsOnlyHere } = move
   if (fate === 'finishes') return null
   const placed = quorumLost ? 0 : move.placed
@@ -139,7 +153,9 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
   } else if (outcome === 'down') {
     const refused =
       fate === 'ends'
-        ? [...context.nodes.values()].flatMap((each) => (each === node ? [] : (findPlacementFailure(each, service) ?? [])))
+        ? [...context.nodes.values()].flatMap((each) =>
+            each === node ? [] : (findPlacementFailure(each, service) ?? []),
+          )
         : move.refused
     causes.push(...placementCauses(move, node, refused))
   }
@@ -177,7 +193,9 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
 
 export function managersRemedy(nodes: FailureAnalysisState['nodes']): string {
   const all = [...nodes.values()].filter(({ manager }) => manager !== null)
-  const unavailable = all.filter(({ manager, state }) => manager?.reachability !== 'reachable' || state !== 'ready')
+  const unavailable = all.filter(
+    ({ manager, state }) => manager?.reachability !== 'reachable' || state !== 'ready',
+  )
   if (all.length > 2 && unavailable.length > 0) return `Bring ${formatList(unavailable.map(nameOf))} back.`
   const missing = 3 - all.length
   const hasEnoughNodes = nodes.size >= 3

@@ -4,7 +4,9 @@ import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 
 /** Stops waiting for a service if someone else changes or removes it. */
-export function followServices(services: ReadonlyArray<{ readonly id: string; readonly name: string }>): Follower {
+export function followServices(
+  services: ReadonlyArray<{ readonly id: string; readonly name: string }>,
+): Follower {
   const pending = new Map(services.map((each) => [each, followService(each.id, false)]))
   const converged: string[] = []
   return {

@@ -23,8 +23,18 @@ export interface NodesDeps {
 
 export function nodesHandlers(deps: NodesDeps): Handlers['nodes'] {
   const { clusters, nodeLinks: links, network } = deps
-  const recordAudit = (caller: Caller, connectionId: string, what: string, link: NodeLink, text: string): void => {
-    const location = { connectionId, connectionName: deps.getConnectionName(connectionId), target: link.hostname }
+  const recordAudit = (
+    caller: Caller,
+    connectionId: string,
+    what: string,
+    link: NodeLink,
+    text: string,
+  ): void => {
+    const location = {
+      connectionId,
+      connectionName: deps.getConnectionName(connectionId),
+      target: link.hostname,
+    }
     const { user: who, via } = caller
     deps.audit.add({ ...location, who, via, what, text, command: null, outcome: 'done', detail: '' })
   }

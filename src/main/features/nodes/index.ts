@@ -55,7 +55,9 @@ export function createNodesFeature(
         addOverlay: (test) => network.addOverlay(tools.connection.id, test),
       },
     })),
-    handlers: { nodes: nodesHandlers({ clusters, nodeLinks, network, getConnectionName: nameOf, audit: store.audit }) },
+    handlers: {
+      nodes: nodesHandlers({ clusters, nodeLinks, network, getConnectionName: nameOf, audit: store.audit }),
+    },
     close: network.start(() => clusters.all().map(({ id }) => id), watched),
   }
 }

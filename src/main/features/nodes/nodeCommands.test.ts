@@ -3,7 +3,9 @@ import { startFakeSwarm, run, leaderAndTwoWorkers } from '../../../testing/nodes
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
 test('commands use the node id if two nodes share a hostname', async () => {
-  const swarm = await startFakeSwarm({ nodes: [...leaderAndTwoWorkers(), { ...rawNode('node3'), ID: 'id-old' }] })
+  const swarm = await startFakeSwarm({
+    nodes: [...leaderAndTwoWorkers(), { ...rawNode('node3'), ID: 'id-old' }],
+  })
   for (const input of [
     { kind: 'node.role', node: 'id-node3', role: 'manager', force: true },
     { kind: 'node.availability', node: 'id-node3', availability: 'pause' },

@@ -3,13 +3,24 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { runToCompletion } from '../../../testing/runToCompletion.ts'
-import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
+import {
+  requirementsOf,
+  byId,
+  manager,
+  nodeOf,
+  serviceOf,
+  taskOf,
+} from '../../../testing/services/swarmFixtures.ts'
 import { predictNodeFailure } from './nodeFailure.ts'
 import { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
 const workers = [nodeOf('node4'), nodeOf('node5')]
-const createState = (services: Service[], tasks: Task[], nodes: SwarmNode[] = [...threeManagers, ...workers]) => ({
+const createState = (
+  services: Service[],
+  tasks: Task[],
+  nodes: SwarmNode[] = [...threeManagers, ...workers],
+) => ({
   nodes: byId(nodes),
   services: byId(services),
   tasks: byId(tasks),
@@ -59,7 +70,9 @@ test('a pinned database stays down while other services move to other nodes', ()
       'Add the label disk=ssd to a second node.',
     ],
   })
-  expect(findingLines('node5', state)).toEqual(['ok: 1 task starts on other nodes, which have enough capacity.'])
+  expect(findingLines('node5', state)).toEqual([
+    'ok: 1 task starts on other nodes, which have enough capacity.',
+  ])
   expect(findingLines('node1', state)).toEqual(['ok: The other 2 managers keep the swarm working.'])
 })
 
@@ -67,7 +80,9 @@ test('an app whose image only one node has needs another deploy, not a label', (
   const label = 'swarmdeck.app.shop.aaaaaaaaaaaa'
   const nodes = [...threeManagers, nodeOf('node4', { labels: { [label]: '1' } }), nodeOf('node5')]
   const shop = serviceOf('shop', requirementsOf({ Placement: { Constraints: [`node.labels.${label}==1`] } }))
-  expect(failureOf('node4', createState([shop], [taskOf('shop.1', 'node4')], nodes)).findings[0]).toMatchObject({
+  expect(
+    failureOf('node4', createState([shop], [taskOf('shop.1', 'node4')], nodes)).findings[0],
+  ).toMatchObject({
     detail: expect.stringContaining('Only node4 has its image.'),
     remedies: expect.arrayContaining([expect.stringContaining('deploy the app again')]),
   })

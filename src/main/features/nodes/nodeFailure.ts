@@ -26,14 +26,18 @@ const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: 
   together: new Set(),
 })
 
-export function* predictNodeFailure(state: FailureAnalysisState, node: SwarmNode): SliceableWork<NodeFailure> {
+export function* predictNodeFailure(
+  state: FailureAnalysisState,
+  node: SwarmNode,
+): SliceableWork<NodeFailure> {
   const { nodes } = state
   const context = toDrainContext(state, node)
   const placement = yield* buildPlacementIndex(context)
   const moves = yield* planMoves(context, placement)
   const quorumLost = breaksQuorum(nodes, node)
   const losses = moves.flatMap((move) => impactOf(move, node, placement, quorumLost) ?? [])
-  const withOutcome = (outcome: ServiceImpact['outcome']): ServiceImpact[] => losses.filter((each) => each.outcome === outcome)
+  const withOutcome = (outcome: ServiceImpact['outcome']): ServiceImpact[] =>
+    losses.filter((each) => each.outcome === outcome)
   const [down, interrupted, reduced] = [withOutcome('down'), withOutcome('interrupted'), withOutcome('fewer')]
   const data = moves.flatMap(({ service, runsOnlyHere }) =>
     [...new Set([...service.data.localVolumes, ...service.data.hostPaths])].map((source) => ({
@@ -80,7 +84,11 @@ const finding = (
   overrides: Partial<FailureFinding> = {},
 ): FailureFinding => ({ tone, text, detail, remedies: [], action: null, service: null, ...overrides })
 
-function quorumFindings(nodes: FailureAnalysisState['nodes'], node: SwarmNode, quorumLost: boolean): FailureFinding[] {
+function quorumFindings(
+  nodes: FailureAnalysisState['nodes'],
+  node: SwarmNode,
+  quorumLost: boolean,
+): FailureFinding[] {
   if (node.manager === null) return []
   const { managers, answering, needed } = quorumOf(nodes.values())
   const remaining = answering - 1
@@ -108,7 +116,11 @@ function quorumFindings(nodes: FailureAnalysisState['nodes'], node: SwarmNode, q
     : [finding('ok', `The other ${remaining} managers keep the swarm working.`)]
 }
 
-function downFindings(down: readonly ServiceImpact[], context: DrainContext, quorumLost: boolean): FailureFinding[] {
+function downFindings(
+  down: readonly ServiceImpact[],
+  context: DrainContext,
+  quorumLost: boolean,
+): FailureFinding[] {
   const host = nameOf(context.node)
   if (quorumLost && down.length > 0) {
     const names = formatList(down.map(serviceName), 6)
@@ -130,7 +142,11 @@ function downFindings(down: readonly ServiceImpact[], context: DrainContext, quo
   })
 }
 
-function reducedFindings(reduced: readonly ServiceImpact[], context: DrainContext, quorumLost: boolean): FailureFinding[] {
+function reducedFindings(
+  reduced: readonly ServiceImpact[],
+  context: DrainContext,
+  quorumLost: boolean,
+): FailureFinding[] {
   if (quorumLost && reduced.length > 0) {
     const text = `${pluralize(reduced.length, 'service')} ${reduced.length === 1 ? 'keeps' : 'keep'} running with fewer replicas.`
     return [finding('warn', text, `${formatList(reduced.map(serviceName), 6)}.`)]
@@ -185,7 +201,9 @@ function dataFindings(
       .filter((each) => each.only === only)
       .map(({ source, service }) => ({ service, text: `${source} of ${service}` }))
   const host = nameOf(node)
-  const latestBackups = new Map([...services.values()].map(({ id, name }) => [name, backups?.get(id) ?? null]))
+  const latestBackups = new Map(
+    [...services.values()].map(({ id, name }) => [name, backups?.get(id) ?? null]),
+  )
   const [backedUp, unprotected] = [true, false].map((hasBackup) =>
     listData(true).flatMap(({ service, text }) => {
       const at = latestBackups.get(service) ?? null

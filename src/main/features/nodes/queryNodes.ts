@@ -101,7 +101,10 @@ export async function* queryNodes<T>(
         ended,
       }
       if (ended || signal.aborted) return
-      await Promise.all([next, Promise.race([all, pause(YIELD_PAUSE_FACTOR * (performance.now() - yieldedAt), stopSignal)])])
+      await Promise.all([
+        next,
+        Promise.race([all, pause(YIELD_PAUSE_FACTOR * (performance.now() - yieldedAt), stopSignal)]),
+      ])
     }
   } finally {
     controller.abort()

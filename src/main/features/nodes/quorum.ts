@@ -56,7 +56,8 @@ export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demoti
     unavailable: remaining.filter((node) => node.manager !== null && !isAvailableManager(node)),
     isLastManager: leaving !== undefined && after.managers === 0,
     // Demoting a manager that is already down never makes things worse.
-    breaksQuorum: leaving !== undefined && !isConfirmedDown(leaving) && after.managers > 0 && faultToleranceOf(after) < 0,
+    breaksQuorum:
+      leaving !== undefined && !isConfirmedDown(leaving) && after.managers > 0 && faultToleranceOf(after) < 0,
   }
 }
 
@@ -67,7 +68,11 @@ export const forcible = { forcible: true } as const
  * Errors: `swarm.quorumAtRisk` unless `force` is set; `swarm.lastManager` even with `force`.
  * @param operation the subject of the error message, such as `Demoting node2`
  */
-export function guardQuorum(operation: string, { after, unavailable, isLastManager, breaksQuorum }: Demotion, force: boolean): void {
+export function guardQuorum(
+  operation: string,
+  { after, unavailable, isLastManager, breaksQuorum }: Demotion,
+  force: boolean,
+): void {
   if (isLastManager) {
     throw new AppError('swarm.lastManager', `${operation} would leave the swarm without any manager.`, {
       hint: 'Promote another node first.',

@@ -5,7 +5,12 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { quorumOf, faultToleranceOf, type Demotion, type Quorum } from './quorum.ts'
 
-export function describeQuorumAfterDemotion({ before, after, unavailable, breaksQuorum }: Demotion): Consequence[] {
+export function describeQuorumAfterDemotion({
+  before,
+  after,
+  unavailable,
+  breaksQuorum,
+}: Demotion): Consequence[] {
   const names = formatList(unavailable.map(({ hostname }) => hostname))
   const isSingle = unavailable.length === 1
   if (breaksQuorum) {
@@ -44,7 +49,8 @@ function describeRemaining({ managers, needed }: Quorum): string {
   return `${managers} managers remain, and ${needed} are needed for a quorum.`
 }
 
-const formatTolerance = (quorum: Quorum): string => (faultToleranceOf(quorum) <= 0 ? 'none' : String(faultToleranceOf(quorum)))
+const formatTolerance = (quorum: Quorum): string =>
+  faultToleranceOf(quorum) <= 0 ? 'none' : String(faultToleranceOf(quorum))
 
 const describeEvenCount = ({ managers }: Quorum): string =>
   `${managers} managers tolerate no more failures than ${managers - 1}, so an odd number is better.`
@@ -85,7 +91,11 @@ export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<Sw
 }
 
 /** Warns if the demoted node is the leader or the node that Swarmdeck is connected to. */
-export function describeHandover(node: SwarmNode, nodes: Iterable<SwarmNode>, connectedNodeId: string | null): Consequence[] {
+export function describeHandover(
+  node: SwarmNode,
+  nodes: Iterable<SwarmNode>,
+  connectedNodeId: string | null,
+): Consequence[] {
   const others = [...nodes].filter(({ manager, id }) => manager !== null && id !== node.id)
   return [
     ...(node.manager?.leader === true

@@ -15,7 +15,8 @@ const statesWithoutNodeId: ReadonlySet<unknown> = new Set(['locked', 'error', 'p
 
 /** Whether the address now belongs to another node, or to a server that is not in a swarm. */
 export const isDifferentNode = ({ code, details }: AppError): boolean =>
-  code === 'nodeLink.otherMachine' && (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
+  code === 'nodeLink.otherMachine' &&
+  (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
 
 const CONNECT_TIMEOUT_MS = 8000
 /** A down node is usually offline. If it is only isolated from the managers, it responds immediately. */

@@ -3,9 +3,22 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
 import type { SpecFacts } from '../services/specFacts.ts'
-import { startFakeSwarm, run, stepStates, runSteps, leaderAndTwoWorkers } from '../../../testing/nodes/nodeActionFixture.ts'
+import {
+  startFakeSwarm,
+  run,
+  stepStates,
+  runSteps,
+  leaderAndTwoWorkers,
+} from '../../../testing/nodes/nodeActionFixture.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
-import { requirementsOf, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
+import {
+  requirementsOf,
+  byId,
+  factsOf,
+  nodeOf,
+  serviceOf,
+  taskOf,
+} from '../../../testing/services/swarmFixtures.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -89,7 +102,9 @@ test('skips services that a restart would not rebalance, and explains why', () =
 
 test('ignores nodes that cannot run the service', () => {
   const arm = requirementsOf({ Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } })
-  expect(previewLines([serviceOf('web', arm)], tasksOnNode1('web', 2))[0]).toMatch(/Already balanced: 2 on node1\.$/)
+  expect(previewLines([serviceOf('web', arm)], tasksOnNode1('web', 2))[0]).toMatch(
+    /Already balanced: 2 on node1\.$/,
+  )
 })
 
 test('counts removed services and truncates a long list', () => {

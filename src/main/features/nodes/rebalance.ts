@@ -9,7 +9,14 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeService, refuseFloatingDatabases } from '../services/index.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { retryRequest, runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import {
+  retryRequest,
+  runSteps,
+  watch,
+  type StepProgress,
+  type Outcome,
+  type Step,
+} from '../../core/actions/steps.ts'
 import { rebalanceCommands, getSkipReason, type RebalanceAction } from './rebalancePreview.ts'
 import { readRebalanceContext } from './rebalanceContext.ts'
 
@@ -20,7 +27,12 @@ export async function rebalance(
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  const { services } = await readRebalanceContext(engine, await tools.clusterState(signal), action.services, signal)
+  const { services } = await readRebalanceContext(
+    engine,
+    await tools.clusterState(signal),
+    action.services,
+    signal,
+  )
   if (tools.caller.ruleId !== undefined)
     await refuseFloatingDatabases(
       engine,

@@ -25,7 +25,10 @@ export interface RebalanceContext {
 
 const MAX_LISTED_SERVICES = 10
 
-export function rebalancePreview({ services: requested }: RebalanceAction, context: RebalanceContext): PreviewBody {
+export function rebalancePreview(
+  { services: requested }: RebalanceAction,
+  context: RebalanceContext,
+): PreviewBody {
   const { services } = context
   const missingCount = requested.length - services.length
   const [only] = services
@@ -38,10 +41,17 @@ export function rebalancePreview({ services: requested }: RebalanceAction, conte
         ? 'The services are restarted one at a time, so that Docker redistributes their tasks.'
         : 'The service is restarted, so that Docker redistributes its tasks.',
     consequences: [
-      ...services.slice(0, rest > 1 ? MAX_LISTED_SERVICES : services.length).flatMap((each) => describeRestart(each, context)),
+      ...services
+        .slice(0, rest > 1 ? MAX_LISTED_SERVICES : services.length)
+        .flatMap((each) => describeRestart(each, context)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services restart.`)] : []),
       ...(missingCount > 0
-        ? [consequence('idle', `${pluralize(missingCount, 'service')} no longer ${missingCount === 1 ? 'exists' : 'exist'}.`)]
+        ? [
+            consequence(
+              'idle',
+              `${pluralize(missingCount, 'service')} no longer ${missingCount === 1 ? 'exists' : 'exist'}.`,
+            ),
+          ]
         : []),
     ],
     commands: rebalanceCommands(services.map((each) => each.name)),
@@ -57,7 +67,9 @@ export const rebalanceCommands = (services: readonly string[]): string[] =>
 
 function describeRestart(service: Service, { nodes, tasks, loads, facts }: RebalanceContext): Consequence[] {
   const { name } = service
-  const activeTasks = (tasks.get(service.id) ?? []).filter(({ phase }) => phase === 'running' || phase === 'starting')
+  const activeTasks = (tasks.get(service.id) ?? []).filter(
+    ({ phase }) => phase === 'running' || phase === 'starting',
+  )
   const skipReason = getSkipReason(service)
   if (skipReason !== null) return [consequence('idle', `${name} is skipped.`, skipReason)]
   if (activeTasks.length === 0) return [consequence('idle', `${name} has no running tasks.`)]

@@ -3,7 +3,14 @@ import { runToCompletion } from '../../../testing/runToCompletion.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { NodeReachability } from './reachability.ts'
 import { removePreview } from './removePreview.ts'
-import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
+import {
+  requirementsOf,
+  byId,
+  manager,
+  nodeOf,
+  serviceOf,
+  taskOf,
+} from '../../../testing/services/swarmFixtures.ts'
 
 const reached: NodeReachability = { kind: 'reached', address: 'root@10.0.0.13' }
 const missing: NodeReachability = {
@@ -23,7 +30,11 @@ function createContext(hostname: string, all = [manager('node1'), nodeOf('node2'
     connected: 'id-node1',
   }
 }
-const getPreview = (context: ReturnType<typeof createContext>, reachability: NodeReachability | null, force = false) =>
+const getPreview = (
+  context: ReturnType<typeof createContext>,
+  reachability: NodeReachability | null,
+  force = false,
+) =>
   runToCompletion(removePreview({ kind: 'node.remove', node: context.node.id, force }, context, reachability))
 const previewLines = (...args: Parameters<typeof getPreview>) =>
   getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
@@ -53,7 +64,11 @@ test('a worker is drained, leaves and is removed, and the preview lists the data
 
 test('does not demote a node that has the manager role but never joined the managers', () => {
   const halfPromoted = nodeOf('node3', { role: 'manager', state: 'unknown' })
-  const preview = getPreview(createContext('node3', [manager('node1'), manager('node2'), halfPromoted]), missing, true)
+  const preview = getPreview(
+    createContext('node3', [manager('node1'), manager('node2'), halfPromoted]),
+    missing,
+    true,
+  )
   expect(preview.commands).toEqual(['docker node rm --force node3'])
 })
 
@@ -65,13 +80,21 @@ test('demotes a manager first and describes the quorum', () => {
 })
 
 test('refuses to break the quorum, and warns if forced', () => {
-  const context = createContext('node3', [manager('node1'), manager('node2', { state: 'down' }), manager('node3')])
+  const context = createContext('node3', [
+    manager('node1'),
+    manager('node2', { state: 'down' }),
+    manager('node3'),
+  ])
   expect(() => getPreview(context, reached)).toThrow(expect.objectContaining({ code: 'swarm.quorumAtRisk' }))
   expect(previewLines(context, reached, true)[0]).toMatch(/^The swarm may lose its quorum\./)
 })
 
 test('removes a down manager without force', () => {
-  const context = createContext('node3', [manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
+  const context = createContext('node3', [
+    manager('node1'),
+    manager('node2'),
+    manager('node3', { state: 'down' }),
+  ])
   expect(getPreview(context, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
   expect(previewLines(context, null)).toContain(
     'node3 is down and cannot be told to leave. If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.',
@@ -79,7 +102,11 @@ test('removes a down manager without force', () => {
 })
 
 test('forces a node to leave if it is down but directly reachable', () => {
-  const context = createContext('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
+  const context = createContext('node3', [
+    manager('node1'),
+    nodeOf('node2'),
+    nodeOf('node3', { state: 'down' }),
+  ])
   expect(getPreview(context, reached).commands).toEqual([
     'ssh root@10.0.0.13 docker swarm leave --force',
     'docker node rm node3',
@@ -90,14 +117,25 @@ test('forces a node to leave if it is down but directly reachable', () => {
 })
 
 test('explains why a down node cannot be told to leave', () => {
-  const context = createContext('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
-  const failed = (code: ErrorCode): NodeReachability => ({ kind: 'failed', error: new AppError(code, 'So it is.') })
+  const context = createContext('node3', [
+    manager('node1'),
+    nodeOf('node2'),
+    nodeOf('node3', { state: 'down' }),
+  ])
+  const failed = (code: ErrorCode): NodeReachability => ({
+    kind: 'failed',
+    error: new AppError(code, 'So it is.'),
+  })
   const warning = 'If it comes back, it will still consider itself a member'
-  expect(previewLines(context, failed('ssh.authFailed')).join()).toContain(`cannot be told to leave. So it is. ${warning}`)
+  expect(previewLines(context, failed('ssh.authFailed')).join()).toContain(
+    `cannot be told to leave. So it is. ${warning}`,
+  )
   const locked = new AppError('nodeLink.otherMachine', 'It does not say.', {
     details: { nodeId: '', state: 'locked' },
   })
-  expect(previewLines(context, { kind: 'failed', error: locked }).join()).toContain(`cannot be told to leave. ${warning}`)
+  expect(previewLines(context, { kind: 'failed', error: locked }).join()).toContain(
+    `cannot be told to leave. ${warning}`,
+  )
 })
 
 test('does not suggest docker swarm leave if the server is now a different node', () => {
@@ -129,7 +167,10 @@ test('uses the node id in commands and hints if the hostname is ambiguous', () =
 })
 
 test('includes jump hosts and the port in the ssh command', () => {
-  const through: NodeReachability = { kind: 'reached', address: 'ops@10.0.0.13:2222 through root@a, root@b:22' }
+  const through: NodeReachability = {
+    kind: 'reached',
+    address: 'ops@10.0.0.13:2222 through root@a, root@b:22',
+  }
   expect(getPreview(createContext('node3'), through).commands![1]).toBe(
     'ssh -J root@a,root@b:22 -p 2222 ops@10.0.0.13 docker swarm leave',
   )

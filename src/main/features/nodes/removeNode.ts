@@ -33,13 +33,20 @@ export async function removeNode(
   const { id, hostname } = node
   const reachability = id === connected ? null : await checkReachabilityForLeave(tools, node, signal)
   const plan = planRemoval(action, { ...context, connected }, reachability)
-  if (plan.demote) await checkDemotion(engine, { role: 'worker', node: id, force: action.force }, tools, signal)
+  if (plan.demote)
+    await checkDemotion(engine, { role: 'worker', node: id, force: action.force }, tools, signal)
   const status: NodeOperationStatus = { summary: `${hostname} is still in the swarm` }
   const steps: Step[] = [
     ...(plan.demote ? [demoteStep(node, action.force, status)] : []),
-    ...(plan.drain && together.size > 0 ? [drainStep(node, status, 'pause'), waitForOtherNodesStep(together)] : []),
-    ...(plan.drain ? [drainStep(node, status), waitUntilEmptyStep(node, await runInSlices(planDrain(context)), status)] : []),
-    ...(plan.leave === 'told' ? [leaveStep(node, tools, action.force, status), waitUntilDownStep(node, status)] : []),
+    ...(plan.drain && together.size > 0
+      ? [drainStep(node, status, 'pause'), waitForOtherNodesStep(together)]
+      : []),
+    ...(plan.drain
+      ? [drainStep(node, status), waitUntilEmptyStep(node, await runInSlices(planDrain(context)), status)]
+      : []),
+    ...(plan.leave === 'told'
+      ? [leaveStep(node, tools, action.force, status), waitUntilDownStep(node, status)]
+      : []),
     removeStep(node, action.force, plan, status),
   ].map((step) => tolerateRemovedNode(step, hostname, status))
   const summaries = { done: () => status.summary, standing: () => describeStatus(status) }

@@ -56,13 +56,22 @@ export function planRemoval(
   const isManager = node.manager !== null
   if (isManager) guardQuorum(`Removing ${hostname}`, simulateDemotion(nodes.values(), node.id), force)
   const isReached = reachability?.kind === 'reached'
-  const isAmbiguous = hasDuplicate(node, nodes.values()) || (reachability?.kind === 'failed' && isDifferentNode(reachability.error))
+  const isAmbiguous =
+    hasDuplicate(node, nodes.values()) ||
+    (reachability?.kind === 'failed' && isDifferentNode(reachability.error))
   const leaveLocation = isAmbiguous ? `on the server whose docker info shows NodeID ${node.id}` : 'on it'
   if (node.state === 'down') {
     const fallback = isAmbiguous ? 'replaced' : 'down'
-    return { demote: isManager, drain: false, isDown: true, leave: isReached ? 'told' : fallback, leaveLocation }
+    return {
+      demote: isManager,
+      drain: false,
+      isDown: true,
+      leave: isReached ? 'told' : fallback,
+      leaveLocation,
+    }
   }
-  if (reachability?.kind === 'failed' && !force) throw createUnreachableError(node, reachability.error, leaveLocation)
+  if (reachability?.kind === 'failed' && !force)
+    throw createUnreachableError(node, reachability.error, leaveLocation)
   return {
     demote: isManager,
     drain: node.state === 'ready',

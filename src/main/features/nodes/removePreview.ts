@@ -29,8 +29,12 @@ export function* removePreview(
     title: `Remove ${hostname} from the swarm?`,
     intro: plan.demote ? `${hostname} is one of ${pluralize(demotion.before.managers, 'manager')}.` : '',
     consequences: [
-      ...(plan.demote ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)] : []),
-      ...(plan.drain ? [...describeDrain(node, drained, null), ...describeLastActiveNodes(context, context.together)] : []),
+      ...(plan.demote
+        ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)]
+        : []),
+      ...(plan.drain
+        ? [...describeDrain(node, drained, null), ...describeLastActiveNodes(context, context.together)]
+        : []),
       ...describeLeave(hostname, plan, reachability),
       consequence(
         'ok',
@@ -54,10 +58,15 @@ function describeLocalVolumes(names: readonly string[]): string {
   return `This includes ${formatList(all)}: ${all.length === 1 ? 'its task starts with an empty volume' : 'their tasks start with empty volumes'} on another node.`
 }
 
-function describeLeave(hostname: string, { leave, isDown, leaveLocation }: RemovePlan, reachability: NodeReachability | null): Consequence[] {
+function describeLeave(
+  hostname: string,
+  { leave, isDown, leaveLocation }: RemovePlan,
+  reachability: NodeReachability | null,
+): Consequence[] {
   switch (leave) {
     case 'told': {
-      const routeNote = reachability?.kind === 'reached' ? `Swarmdeck sends the command to ${reachability.address}.` : ''
+      const routeNote =
+        reachability?.kind === 'reached' ? `Swarmdeck sends the command to ${reachability.address}.` : ''
       return [
         isDown
           ? consequence(
@@ -99,7 +108,9 @@ function describeLeave(hostname: string, { leave, isDown, leaveLocation }: Remov
 
 /** Omits identity errors, because a locked node does not report its id and may well be the right one. */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
-  reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine' ? `${reachability.error.message} ` : ''
+  reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
+    ? `${reachability.error.message} `
+    : ''
 
 /**
  * The Docker CLI equivalent of a removal.

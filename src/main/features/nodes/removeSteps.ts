@@ -192,7 +192,12 @@ function followDown(id: string, hostname: string): Follower {
   }
 }
 
-export function removeStep({ id, hostname }: SwarmNode, force: boolean, plan: RemovePlan, status: NodeOperationStatus): Step {
+export function removeStep(
+  { id, hostname }: SwarmNode,
+  force: boolean,
+  plan: RemovePlan,
+  status: NodeOperationStatus,
+): Step {
   return {
     title: `Remove ${hostname} from the list`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
@@ -217,7 +222,11 @@ export function removeStep({ id, hostname }: SwarmNode, force: boolean, plan: Re
   }
 }
 
-function describeRemoval(hostname: string, { leave, leaveLocation }: RemovePlan, { leaveSkipped, replaced }: NodeOperationStatus): string {
+function describeRemoval(
+  hostname: string,
+  { leave, leaveLocation }: RemovePlan,
+  { leaveSkipped, replaced }: NodeOperationStatus,
+): string {
   if (leave === 'told' && leaveSkipped !== true) return `${hostname} left the swarm and was removed`
   if (leave === 'replaced' || replaced === true) return `Removed the entry for ${hostname}`
   return `${hostname} was removed; run docker swarm leave --force ${leaveLocation} when it can be reached`

@@ -3,7 +3,11 @@ import { byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/servi
 import type { RoleContext } from './roleEffects.ts'
 import { rolePreview, type RoleAction } from './rolePreview.ts'
 
-function createContext(count: number, hostname: string, overrides: Partial<RoleContext & { connected: string | null }> = {}) {
+function createContext(
+  count: number,
+  hostname: string,
+  overrides: Partial<RoleContext & { connected: string | null }> = {},
+) {
   const nodes =
     overrides.nodes ??
     byId([...Array.from({ length: count }, (_, index) => manager(`node${index + 1}`)), nodeOf('worker1')])
@@ -11,8 +15,11 @@ function createContext(count: number, hostname: string, overrides: Partial<RoleC
   if (node === undefined) throw new Error(`no ${hostname}`)
   return { node, nodes, services: byId([]), tasks: [], connected: 'id-node1', ...overrides }
 }
-const getPreview = (role: RoleAction['role'], context: ReturnType<typeof createContext>, overrides: Partial<RoleAction> = {}) =>
-  rolePreview({ kind: 'node.role', node: context.node.id, role, force: false, ...overrides }, context)
+const getPreview = (
+  role: RoleAction['role'],
+  context: ReturnType<typeof createContext>,
+  overrides: Partial<RoleAction> = {},
+) => rolePreview({ kind: 'node.role', node: context.node.id, role, force: false, ...overrides }, context)
 const previewLines = (...args: Parameters<typeof getPreview>) =>
   getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 
@@ -73,7 +80,10 @@ test('refuses a demotion that breaks the quorum, and warns if forced', () => {
   expect(previewLines('worker', context, { force: true })[0]).toBe(
     'The swarm may lose its quorum. Of the remaining 2 managers, 1 is available, but 2 are needed. Nothing could be changed until node3 is back. Running tasks are not affected.',
   )
-  expect(getPreview('worker', context, { force: true })).toMatchObject({ typedName: 'node2', destructive: true })
+  expect(getPreview('worker', context, { force: true })).toMatchObject({
+    typedName: 'node2',
+    destructive: true,
+  })
 })
 
 test('the last manager is not demoted even by force', () => {
@@ -87,7 +97,9 @@ test('warns when demoting the leader or the connected node', () => {
     'node1 is the leader. Another manager takes over. For a few seconds, nothing can be changed and nodes appear as unknown. If a manager has just joined or restarted, Swarmdeck first waits up to 45 s for it to catch up.',
     'Swarmdeck is connected through node1. A worker cannot manage the swarm, so Swarmdeck will have to connect to node2 or node3.',
   ])
-  expect(getPreview('worker', createContext(3, 'node1')).note).toBe('Can be undone with Promote, through another manager.')
+  expect(getPreview('worker', createContext(3, 'node1')).note).toBe(
+    'Can be undone with Promote, through another manager.',
+  )
 })
 
 test.each([
@@ -112,7 +124,9 @@ test.each([
 
 test('warns when promoting a down node or adding an eighth manager', () => {
   const down = byId([manager('node1'), nodeOf('worker1', { state: 'down' })])
-  expect(previewLines('manager', createContext(1, 'worker1', { nodes: down }))[1]).toMatch(/^worker1 is down\./)
+  expect(previewLines('manager', createContext(1, 'worker1', { nodes: down }))[1]).toMatch(
+    /^worker1 is down\./,
+  )
   expect(previewLines('manager', createContext(7, 'worker1'))[2]).toMatch(/^More than 7 managers/)
 })
 
@@ -154,7 +168,9 @@ test('uses the node id in the command if the hostname is ambiguous', () => {
 })
 
 test('changes nothing for the same role, and refuses if the role changed since the user saw it', () => {
-  expect(previewLines('worker', createContext(3, 'worker1'))).toEqual(['Nothing changes. worker1 is already a worker.'])
+  expect(previewLines('worker', createContext(3, 'worker1'))).toEqual([
+    'Nothing changes. worker1 is already a worker.',
+  ])
   expect(() => getPreview('worker', createContext(3, 'node3'), { from: 'worker' })).toThrow(
     expect.objectContaining({ code: 'engine.conflict', details: { was: 'worker', now: 'manager' } }),
   )

@@ -25,10 +25,14 @@ export function describeRoleEffects(
   const constrained = [...services.values()].filter(({ constraints }) => constraints.some(isRoleConstraint))
   const mustLeave = (service: Service): boolean =>
     !meetsConstraints(next, service.constraints) && countTasksOnNode(service) > 0
-  const staying = [...services.values()].filter((service) => countTasksOnNode(service) > 0 && !mustLeave(service))
+  const staying = [...services.values()].filter(
+    (service) => countTasksOnNode(service) > 0 && !mustLeave(service),
+  )
   const count = staying.reduce((sum, service) => sum + countTasksOnNode(service), 0)
   return [
-    ...constrained.flatMap((service) => (mustLeave(service) ? [describeEviction(service)] : describeEligibility(service))),
+    ...constrained.flatMap((service) =>
+      mustLeave(service) ? [describeEviction(service)] : describeEligibility(service),
+    ),
     ...(count > 0 && constrained.length > 0
       ? [
           consequence(

@@ -6,7 +6,11 @@ import { getNodeCommands } from './nodeCommands.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
-import { describeQuorumAfterPromotion, describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
+import {
+  describeQuorumAfterPromotion,
+  describeHandover,
+  describeQuorumAfterDemotion,
+} from './quorumEffects.ts'
 import { describeRoleEffects, type RoleContext } from './roleEffects.ts'
 
 export type RoleAction = ActionOf<'node.role'>
@@ -46,7 +50,10 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
     return {
       ...common,
       intro: '',
-      consequences: [...describeQuorumAfterPromotion(node, nodes.values()), ...describeRoleEffects(context, role)],
+      consequences: [
+        ...describeQuorumAfterPromotion(node, nodes.values()),
+        ...describeRoleEffects(context, role),
+      ],
       destructive: false,
       typedName: null,
       note: 'Can be undone with Demote.',
@@ -65,7 +72,9 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
     ],
     destructive: true,
     typedName: hostname,
-    note: isConnectedNode ? 'Can be undone with Promote, through another manager.' : 'Can be undone with Promote.',
+    note: isConnectedNode
+      ? 'Can be undone with Promote, through another manager.'
+      : 'Can be undone with Promote.',
   }
 }
 

@@ -5,7 +5,12 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
-import { buildPlacementIndex, planSingleNodeMoves, type DrainContext, type PlacementIndex } from './drainPlan.ts'
+import {
+  buildPlacementIndex,
+  planSingleNodeMoves,
+  type DrainContext,
+  type PlacementIndex,
+} from './drainPlan.ts'
 import { quorumOf } from './quorum.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import {
@@ -20,12 +25,18 @@ import {
 } from './failureImpact.ts'
 
 /** Sorted by severity, then by name. Cached until the cluster state changes. */
-export const getSinglePointsOfFailure = ({ nodes, services, tasks }: FailureAnalysisState): Promise<SinglePoint[]> =>
-  findCached(tasks, services, nodes)
+export const getSinglePointsOfFailure = ({
+  nodes,
+  services,
+  tasks,
+}: FailureAnalysisState): Promise<SinglePoint[]> => findCached(tasks, services, nodes)
 
 const findCached = memoize(
-  (tasks: FailureAnalysisState['tasks'], services: FailureAnalysisState['services'], nodes: FailureAnalysisState['nodes']) =>
-    runInSlices(findSinglePoints({ nodes, services, tasks })),
+  (
+    tasks: FailureAnalysisState['tasks'],
+    services: FailureAnalysisState['services'],
+    nodes: FailureAnalysisState['nodes'],
+  ) => runInSlices(findSinglePoints({ nodes, services, tasks })),
 )
 
 function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoint[]> {

@@ -21,7 +21,12 @@ export function findStaleAddress(
   advertised: string,
 ): OldAddress | null {
   const raftAddress = manager?.address ?? ''
-  if (placeholderHosts.has(hostOf(raftAddress)) || placeholderHosts.has(advertised) || hostOf(raftAddress) === advertised) return null
+  if (
+    placeholderHosts.has(hostOf(raftAddress)) ||
+    placeholderHosts.has(advertised) ||
+    hostOf(raftAddress) === advertised
+  )
+    return null
   return { nodeId: id, name: hostname, told: raftAddress, now: joinHostPort(advertised, portOf(raftAddress)) }
 }
 
@@ -52,7 +57,9 @@ export async function findStaleAddresses(
   async function readAdvertisedAddress(id: string): Promise<string> {
     const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
     try {
-      return (await readMembership(await (await nodeHost(id, timeoutSignal)).engine(timeoutSignal), timeoutSignal)).nodeAddress
+      return (
+        await readMembership(await (await nodeHost(id, timeoutSignal)).engine(timeoutSignal), timeoutSignal)
+      ).nodeAddress
     } catch (error) {
       if (signal.aborted) throw error
       return ''

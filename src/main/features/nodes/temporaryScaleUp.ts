@@ -21,7 +21,10 @@ export interface TemporaryScaleUp {
 }
 
 /** `scaleUps` must not be empty. `journal` lets Swarmdeck find the extra tasks again after a crash. */
-export function createTemporaryScaleUp(scaleUps: readonly ScaleUp[], journal: ReplicaJournal): TemporaryScaleUp {
+export function createTemporaryScaleUp(
+  scaleUps: readonly ScaleUp[],
+  journal: ReplicaJournal,
+): TemporaryScaleUp {
   /** Services that this operation has scaled up, or may have. */
   const scaledUp = new Map<string, ScaleUp>()
   const names = formatList(scaleUps.map(({ name }) => name))
@@ -33,17 +36,22 @@ export function createTemporaryScaleUp(scaleUps: readonly ScaleUp[], journal: Re
       { title: `Wait until ${names} also ${isSingle ? 'runs' : 'run'} on another node`, run: waitForAll },
     ],
     after: { title: `Scale ${names} back down`, always: true, run: scaleDownAll },
-    describeLeftovers: () => formatList([...scaledUp.values()].map(({ name, to }) => `${name} is left at ${to} replicas`)),
+    describeLeftovers: () =>
+      formatList([...scaledUp.values()].map(({ name, to }) => `${name} is left at ${to} replicas`)),
   }
 
   async function* scaleUpAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const skipped: string[] = []
     for (const each of scaleUps) {
-      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) => scaleUp(engine, each, timeoutSignal))
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        scaleUp(engine, each, timeoutSignal),
+      )
       if (result === null) return { state: 'stopped' }
       if (!result.value) skipped.push(each.name)
     }
-    const all = formatList([...scaledUp.values()].map(({ name, from, to }) => `${name} from ${from} to ${to}`))
+    const all = formatList(
+      [...scaledUp.values()].map(({ name, from, to }) => `${name} from ${from} to ${to}`),
+    )
     const skippedNote = skipped.length === 0 ? '' : describeSkipped(skipped)
     return scaledUp.size === 0
       ? { state: 'skipped', detail: skippedNote }

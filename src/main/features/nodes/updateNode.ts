@@ -16,7 +16,9 @@ type Labels = Readonly<Record<string, string>>
 
 const changeIfDifferent: typeof changeNode = async (engine, reference, apply, signal) => {
   const node = await readNode(engine, reference, signal)
-  return stableStringify(apply(node)) === stableStringify(node.Spec) ? node : changeNode(engine, reference, apply, signal)
+  return stableStringify(apply(node)) === stableStringify(node.Spec)
+    ? node
+    : changeNode(engine, reference, apply, signal)
 }
 
 /** Changes only Spec.Availability. Errors: `engine.conflict` if it no longer matches `from`. */
@@ -95,7 +97,12 @@ export async function setLabels(
     undo:
       touched === 0
         ? null
-        : { kind: 'node.labels', node: before.ID, labels: withoutProtoKey(previous), from: withoutProtoKey(after) },
+        : {
+            kind: 'node.labels',
+            node: before.ID,
+            labels: withoutProtoKey(previous),
+            from: withoutProtoKey(after),
+          },
     action: applied,
     commands: getNodeCommands(applied, { id: before.ID, hostname: name }, nodes),
   }

@@ -33,7 +33,9 @@ export const waitForManagers = (engine: Engine, demotedId: string, signal: Abort
  * A polling version of `waitForManagers` for steps, whose request timeout is shorter than the whole wait.
  * @returns a check that passes once the managers have settled, or 45 s after it first failed
  */
-export function createSettledCheck(demotedId: string): (engine: Engine, signal: AbortSignal) => Promise<boolean> {
+export function createSettledCheck(
+  demotedId: string,
+): (engine: Engine, signal: AbortSignal) => Promise<boolean> {
   let since: number | null = null
   return async (engine, signal) => {
     if ((await readUnsettled(engine, signal, unsettledSuccessors(demotedId))).length === 0) return true
@@ -47,7 +49,9 @@ const unsettledSuccessors =
   (demotedId: string): UnsettledFilter =>
   (nodes, now) => {
     const isLeader = nodes.some(({ id, manager }) => id === demotedId && manager?.leader === true)
-    return isLeader ? nodes.filter((node) => node.id !== demotedId && isRecentlyUpdatedManager(node, now, CATCH_UP_MS)) : []
+    return isLeader
+      ? nodes.filter((node) => node.id !== demotedId && isRecentlyUpdatedManager(node, now, CATCH_UP_MS))
+      : []
   }
 
 /**
@@ -68,7 +72,10 @@ export const waitForNewManagers = (
     engine,
     2 * NEW_MANAGER_AGE_MS,
     signal,
-    (nodes, now) => nodes.filter((node) => !known.includes(node.id) && isRecentlyUpdatedManager(node, now, NEW_MANAGER_AGE_MS)),
+    (nodes, now) =>
+      nodes.filter(
+        (node) => !known.includes(node.id) && isRecentlyUpdatedManager(node, now, NEW_MANAGER_AGE_MS),
+      ),
     onWait,
   )
 
@@ -99,5 +106,8 @@ async function readUnsettled(
 }
 
 /** A node that is being promoted has the role before it has a manager status. */
-const isRecentlyUpdatedManager = ({ role, manager, updatedAt }: SwarmNode, now: number, ageMs: number): boolean =>
-  (manager !== null || role === 'manager') && Math.abs(now - Date.parse(updatedAt)) < ageMs
+const isRecentlyUpdatedManager = (
+  { role, manager, updatedAt }: SwarmNode,
+  now: number,
+  ageMs: number,
+): boolean => (manager !== null || role === 'manager') && Math.abs(now - Date.parse(updatedAt)) < ageMs

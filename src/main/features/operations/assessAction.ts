@@ -133,7 +133,10 @@ async function findAppChanges(action: AppAction, context: AssessmentContext): Pr
 }
 
 function changedTo(service: RawService, after: RawSpec): SpecChange {
-  const restarts = restartsTasks(canonicalizeSpec(service.Spec, new Map()), canonicalizeSpec(after, new Map()))
+  const restarts = restartsTasks(
+    canonicalizeSpec(service.Spec, new Map()),
+    canonicalizeSpec(after, new Map()),
+  )
   return { ...unchanged(service, restarts), after }
 }
 
@@ -208,5 +211,7 @@ async function readUnchanged(
 ): Promise<SpecChange[]> {
   if (services.length === 0) return []
   const ids = services.map(({ id }) => id)
-  return (await listRawServices(engine, ids, signal)).map((each) => unchanged(rawService.parse(each), restarts))
+  return (await listRawServices(engine, ids, signal)).map((each) =>
+    unchanged(rawService.parse(each), restarts),
+  )
 }

@@ -15,7 +15,9 @@ const service = 'notes_app'
 const data = { from: 'text', text: 'new' } as const
 const source = { url: 'https://git.example/notes', ref: '', path: '' }
 const older = { image: 'nginx:1.26', commit: '74a2f1c03b9e', at: '2026-12-01T10:00:00.000Z' }
-const appLabels = JSON.stringify(toAppRecordLabel({ source, type: 'dockerfile', port: 80, versions: [older] }))
+const appLabels = JSON.stringify(
+  toAppRecordLabel({ source, type: 'dockerfile', port: 80, versions: [older] }),
+)
 const databaseLabels = (app: string): string =>
   JSON.stringify(databaseLabel({ engine: 'postgres', app, prefix: 'DB', passwordAs: 'variable', others: [] }))
 const appService = `

@@ -41,7 +41,11 @@ export interface DataGuard {
 export function dataGuard({ actions, store, journal, state }: DataGuardDeps): DataGuard {
   const contextOf = (context: ActionContext) => {
     const { id } = context.tools.connection
-    return { ...context, state: state(id), lastLocation: (serviceId: string) => store.location(id, serviceId) }
+    return {
+      ...context,
+      state: state(id),
+      lastLocation: (serviceId: string) => store.location(id, serviceId),
+    }
   }
 
   async function preview(action: Action, context: ActionContext): Promise<ActionPreview> {

@@ -1,7 +1,12 @@
 // Swarmdeck is killed during a drain that added temporary replicas. The next start removes them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
-import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
+import {
+  freshFolder,
+  startLabInstance,
+  removeFolder,
+  type LabInstance,
+} from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 
@@ -84,7 +89,8 @@ describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
     const availability = (): Promise<string> =>
       docker('node', 'inspect', '--format', '{{.Spec.Availability}}', node)
     expect(await availability()).toBe('pause')
-    if (interrupted?.undo === null || interrupted === undefined) throw new Error('The operation has no undo action.')
+    if (interrupted?.undo === null || interrupted === undefined)
+      throw new Error('The operation has no undo action.')
     await swarmdeck.runToEnd(connection, interrupted.undo)
     expect(await availability()).toBe('active')
     await eventually(async () => expect(await listInterrupted()).toEqual([]))

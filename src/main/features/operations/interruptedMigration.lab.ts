@@ -3,7 +3,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
-import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
+import {
+  freshFolder,
+  startLabInstance,
+  removeFolder,
+  type LabInstance,
+} from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 

@@ -98,7 +98,9 @@ function restart() {
 it('reports the leftovers of a restore after a crash', () => {
   const source = { destination: 'nas', copy: 'uploads.json', name: 'uploads' }
   const action = { kind: 'backup.restore', ...source, into: { kind: 'inPlace' }, stackFile: true } as const
-  createOperationJournal(store.database).note({ ...draining, action, undo: null }, 'ana', ['web stays stopped'])
+  createOperationJournal(store.database).note({ ...draining, action, undo: null }, 'ana', [
+    'web stays stopped',
+  ])
   expect(restart().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
 })
 
@@ -177,8 +179,11 @@ describe('an interrupted app deploy', () => {
     app.see()
     expect(app.listed.get('o1')).toMatchObject({ state: 'stopped', detail: 'shop was not created' })
     const records = createAppStore(store.database)
-    for (let start = 0; start < 2; start += 1) recordInterruptedBuilds([{ operation: deploy, who: 'ana' }], records)
-    expect(records.builds('c1', 'shop')).toMatchObject([{ commit: 'b09e3d4a7f15', state: 'stopped', by: 'ana' }])
+    for (let start = 0; start < 2; start += 1)
+      recordInterruptedBuilds([{ operation: deploy, who: 'ana' }], records)
+    expect(records.builds('c1', 'shop')).toMatchObject([
+      { commit: 'b09e3d4a7f15', state: 'stopped', by: 'ana' },
+    ])
   })
 })
 
@@ -232,7 +237,10 @@ describe('an operation in progress', () => {
 
   it('of another kind is listed immediately, without the cluster state', () => {
     const action = { kind: 'cluster.rebalance', services: ['web'] } as const
-    createOperationJournal(store.database).note({ ...draining, action: { ...action, services: ['web'] } }, 'ana')
+    createOperationJournal(store.database).note(
+      { ...draining, action: { ...action, services: ['web'] } },
+      'ana',
+    )
     const app = restart()
     expect(app.listed.get('o1')?.detail).toBe('The remaining steps were skipped')
     expect(app.watched()).toBe(0)

@@ -49,7 +49,8 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   if (!isDemoted && node.availability === before && node.state === 'ready') return 'nothing'
   // Omit `from`, so that the undo works whether the node was left paused or drained.
   const restoreAvailability = { kind: 'node.availability', node: node.id, availability: before } as const
-  if (!isDemoted) return { detail: describeNodeState(node), undo: node.state === 'ready' ? restoreAvailability : null }
+  if (!isDemoted)
+    return { detail: describeNodeState(node), undo: node.state === 'ready' ? restoreAvailability : null }
   const promoted = { kind: 'node.role', node: node.id, role: 'manager', force: false } as const
   const effect = node.availability === before && node.state === 'ready' ? '' : `; ${describeNodeState(node)}`
   return {

@@ -10,8 +10,15 @@ import { describeInterruptedRecovery } from './interruptedRecovery.ts'
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const
 const folder = '/var/lib/docker/swarm.before-restore-20260131T100000Z'
 /** The journal after the swarm data was replaced. `state` is that of the last step. */
-const journaledSteps = (state: OperationStep['state'], backupFolder: string | null = folder): OperationStep[] => [
-  { title: 'Put it in place, with the engine of node4 down', state: 'done', detail: replacedDetail(backupFolder) },
+const journaledSteps = (
+  state: OperationStep['state'],
+  backupFolder: string | null = folder,
+): OperationStep[] => [
+  {
+    title: 'Put it in place, with the engine of node4 down',
+    state: 'done',
+    detail: replacedDetail(backupFolder),
+  },
   { title: 'Wait for the engine of node4', state: state === 'waiting' ? 'running' : 'done', detail: '' },
   { title: onlyManagerTitle('node4'), state, detail: '' },
 ]
@@ -66,9 +73,9 @@ describe('an interrupted restore', () => {
   })
 
   it('explains how to leave the restored swarm if the node was in no swarm before', () => {
-    expect(describeInterruptedRecovery({ action: restore, steps: journaledSteps('running', null) }).log.at(-1)).toBe(
-      'docker swarm leave --force',
-    )
+    expect(
+      describeInterruptedRecovery({ action: restore, steps: journaledSteps('running', null) }).log.at(-1),
+    ).toBe('docker swarm leave --force')
   })
 })
 

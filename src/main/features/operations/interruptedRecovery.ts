@@ -20,7 +20,10 @@ export interface RecoveryLeftovers {
 }
 
 /** @param operation the last journal entry of a `swarm.restore` or `swarm.forceNew` */
-export function describeInterruptedRecovery({ action, steps }: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
+export function describeInterruptedRecovery({
+  action,
+  steps,
+}: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
   const forcing = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
   const name = parseOnlyManagerTitle(forcing?.title ?? '')
   if (forcing === undefined || name === null) return { detail: 'No step had started', log: [] }
@@ -48,10 +51,15 @@ export function describeInterruptedRecovery({ action, steps }: Pick<Operation, '
     const isKeyDecrypted = steps.some(({ title }) => title.startsWith('Open the key'))
     return {
       detail,
-      log: isKeyDecrypted ? [continueHint, 'Until then, its key may be stored unencrypted on its disk.'] : [continueHint],
+      log: isKeyDecrypted
+        ? [continueHint, 'Until then, its key may be stored unencrypted on its disk.']
+        : [continueHint],
     }
   }
-  return { detail, log: [continueHint, `Or restore the previous state on ${name}:`, ...getRollbackCommands(folder)] }
+  return {
+    detail,
+    log: [continueHint, `Or restore the previous state on ${name}:`, ...getRollbackCommands(folder)],
+  }
 }
 
 /** The commands move nothing if the folder is gone, which means that the rollback already happened. */

@@ -2,7 +2,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
-import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
+import {
+  freshFolder,
+  startLabInstance,
+  removeFolder,
+  type LabInstance,
+} from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 
@@ -33,7 +38,15 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
     // The task ignores SIGTERM, so the drain is slow.
     const flags = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '20s']
     const ignoreSigterm = ['sh', '-c', "trap '' TERM; while :; do sleep 1; done"]
-    await docker('service', 'create', '--name', 'held', ...flags, 'registry.lab:5000/web:1.0', ...ignoreSigterm)
+    await docker(
+      'service',
+      'create',
+      '--name',
+      'held',
+      ...flags,
+      'registry.lab:5000/web:1.0',
+      ...ignoreSigterm,
+    )
     await killDuringStep(lab, folder, { kind: 'node.remove', node: 'node3' }, 2)
     await docker('service', 'rm', 'held')
     expect(await statusOf('node3')).toMatch(/^worker /)
@@ -57,7 +70,8 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
     // The first undo promotes the node. If it was also drained, a second undo activates it.
     await eventually(async () => {
       const [interrupted] = await listInterrupted()
-      if (interrupted !== undefined && interrupted.undo !== null) await instance.runToEnd(connection, interrupted.undo)
+      if (interrupted !== undefined && interrupted.undo !== null)
+        await instance.runToEnd(connection, interrupted.undo)
       expect(await statusOf('node3')).toBe('manager active ready')
       expect(await listInterrupted()).toEqual([])
     })

@@ -116,7 +116,9 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     try {
       await eventually(() => expect(stateOf('node3')).toBe('down'))
       const preview = await lab.preview({ kind: 'node.remove', node: 'node3' })
-      expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringMatching(/node3.*down/))
+      expect(preview.consequences.map(({ text }) => text)).toContainEqual(
+        expect.stringMatching(/node3.*down/),
+      )
       const done = await lab.runToEnd({ kind: 'node.remove', node: 'node3' })
       expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(done.detail).toContain('docker swarm leave --force')

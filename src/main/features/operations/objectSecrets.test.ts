@@ -3,7 +3,12 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { fakeEncrypt } from '../../../testing/appFixture.ts'
-import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/leakTestApp.ts'
+import {
+  respondWith,
+  context,
+  createLeakTestApp,
+  type LeakTestApp,
+} from '../../../testing/operations/leakTestApp.ts'
 
 const value = 'correct-horse "battery"\nstaple'
 const repeated = [value, Buffer.from(value).toString('base64'), Buffer.from(value).toString('hex')]
@@ -78,7 +83,11 @@ it('no action leaks or stores a value, whether it is accepted or rejected', asyn
 })
 
 it('a generated value is sent only to Docker', async () => {
-  await watched.previewAndRun({ kind: 'secret.create', name: 'made', data: { from: 'generated', length: 40 } })
+  await watched.previewAndRun({
+    kind: 'secret.create',
+    name: 'made',
+    data: { from: 'generated', length: 40 },
+  })
   const body = JSON.stringify(watched.fake.postsTo('/secrets/create').at(-1)?.body)
   const generated = Buffer.from(/"Data":"([^"]+)"/.exec(body)?.[1] ?? '', 'base64').toString()
   expect(generated).toMatch(/^[A-Za-z0-9]{40}$/)

@@ -37,7 +37,10 @@ const recoveryRow = row
   .extend({ id: z.string(), connection_id: z.string(), recovery: z.string() })
 const storedOperation = operation.extend({ leftovers: z.array(z.string()).optional() })
 
-export function createOperationJournal(database: DatabaseSync, isAlive?: (pid: number) => boolean): OperationJournal {
+export function createOperationJournal(
+  database: DatabaseSync,
+  isAlive?: (pid: number) => boolean,
+): OperationJournal {
   const processId = createInstanceId()
   return {
     note: (entry, who, leftovers) =>

@@ -283,7 +283,9 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     )
     expect(op.undo).toMatchObject({ kind: 'service.image', image: image('web:1.0') })
     expect(scaled).not.toEqual(byDocker)
-    const tasksBefore = docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-keep').split('\n')
+    const tasksBefore = docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-keep').split(
+      '\n',
+    )
     await expectConverged({ kind: 'service.restart', service: 'act-keep' })
     const after = docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-keep').split('\n')
     expect(after.filter((id) => tasksBefore.includes(id))).toEqual([])

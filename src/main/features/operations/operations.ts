@@ -304,7 +304,11 @@ export class Operations {
         code: appError.code,
         error: String(error),
       })
-      this.#list.update(id, { state: 'failed', progress: null, detail: appError.message, log: [appError.message] }, appError)
+      this.#list.update(
+        id,
+        { state: 'failed', progress: null, detail: appError.message, log: [appError.message] },
+        appError,
+      )
     }
   }
 
@@ -325,10 +329,7 @@ export class Operations {
       for await (const status of run(clusterAccess, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#update(id, connectionId, status)
-        const now = [
-          ...status.steps.map((step) => step.state),
-          ...(lastingLeftovers(accepted) ?? []),
-        ].join()
+        const now = [...status.steps.map((step) => step.state), ...(lastingLeftovers(accepted) ?? [])].join()
         if (now !== at && status.state === 'running' && !signal.aborted) writeJournal()
         at = now
       }
@@ -347,7 +348,12 @@ export class Operations {
         error instanceof AppError ? error : new AppError('internal', 'A step failed.', { cause: error })
       const { progress } = this.#list.get(id)
       if (signal.aborted && appError.code === 'cancelled') {
-        this.#list.update(id, { state: 'stopped', progress, detail: appError.message, log: [appError.message] })
+        this.#list.update(id, {
+          state: 'stopped',
+          progress,
+          detail: appError.message,
+          log: [appError.message],
+        })
         return this.#refresh(connectionId, accepted)
       }
       log('warn', 'An operation failed in one of its steps', {
@@ -355,7 +361,11 @@ export class Operations {
         code: appError.code,
         error: String(error),
       })
-      this.#list.update(id, { state: 'failed', progress, detail: appError.message, log: [appError.message] }, appError)
+      this.#list.update(
+        id,
+        { state: 'failed', progress, detail: appError.message, log: [appError.message] },
+        appError,
+      )
     }
     this.#refresh(connectionId, accepted)
   }
@@ -415,10 +425,14 @@ export class Operations {
         { cause: error },
       )
     if (signal.aborted) {
-      return new AppError('timeout', `Docker did not accept the change within ${ACCEPT_TIMEOUT_MS / 1000} s.`, {
-        hint: 'It may still have been applied. Check the current state before you try again.',
-        cause: error,
-      })
+      return new AppError(
+        'timeout',
+        `Docker did not accept the change within ${ACCEPT_TIMEOUT_MS / 1000} s.`,
+        {
+          hint: 'It may still have been applied. Check the current state before you try again.',
+          cause: error,
+        },
+      )
     }
     if (error instanceof AppError) return error
     this.#deps.log('error', 'An action failed unexpectedly', { error: String(error) })

@@ -35,7 +35,10 @@ const row = z.object({
   at: z.string(),
 })
 
-export function createReplicaChangeStore(database: DatabaseSync, isAlive?: (pid: number) => boolean): ReplicaChangeStore {
+export function createReplicaChangeStore(
+  database: DatabaseSync,
+  isAlive?: (pid: number) => boolean,
+): ReplicaChangeStore {
   const processId = createInstanceId()
   return {
     save: (connectionId, { id, name, from, to }) =>

@@ -20,7 +20,13 @@ export interface RestoreReplicasDeps {
  * Failures are retried at the next start.
  * @returns a function that stops watching
  */
-export function restoreReplicas({ store, clusters, operations, log, caller }: RestoreReplicasDeps): () => void {
+export function restoreReplicas({
+  store,
+  clusters,
+  operations,
+  log,
+  caller,
+}: RestoreReplicasDeps): () => void {
   let pending: readonly AbandonedReplicaChange[] = store.abandoned()
   if (pending.length === 0) return () => {}
   const check = (): void => {

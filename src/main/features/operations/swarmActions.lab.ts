@@ -152,7 +152,9 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       code: 'swarm.tokenRefused',
     })
     const unreachable = { kind: 'swarm.join', remoteAddrs: [lab.address('node3')], joinToken: token } as const
-    await expect(run('node2', { ...unreachable, remoteAddrs: [...unreachable.remoteAddrs] })).rejects.toMatchObject({
+    await expect(
+      run('node2', { ...unreachable, remoteAddrs: [...unreachable.remoteAddrs] }),
+    ).rejects.toMatchObject({
       code: 'docker.unreachable',
       message: expect.stringContaining(lab.address('node3')),
     })
@@ -269,7 +271,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       () => '',
       (error: unknown) => String(error),
     )
-    if (networkError === '') await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
+    if (networkError === '')
+      await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
     expect(detail.includes('overlay'), `${detail}\n${networkError}`).toBe(networkError !== '')
     expect(await localState('node1')).toBe('active')
     await expect(run('node1', { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'engine.conflict' })

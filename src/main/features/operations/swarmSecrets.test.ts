@@ -8,7 +8,12 @@ import { settingsOf } from '../cluster/swarmSettings.ts'
 import type { FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 import { nextUnlockKey, startingSpec, tokens, unlockKey } from '../../../testing/engine/swarmObjects.ts'
 import { fakeEncrypt } from '../../../testing/appFixture.ts'
-import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/leakTestApp.ts'
+import {
+  respondWith,
+  context,
+  createLeakTestApp,
+  type LeakTestApp,
+} from '../../../testing/operations/leakTestApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -96,7 +101,8 @@ it('a saved unlock key is stored encrypted, and deleted when autolock is turned 
   await watched.previewAndRun({ kind: 'swarm.autolock', on: true, keepKey: true })
   expectNoSecret(watched.readDataFolder())
   expect(watched.readDataFolder()).toContain(fakeEncrypt(unlockKey).toString('latin1'))
-  const isKeySaved = (): Promise<boolean> => watched.app.handlers.swarm.hasKeptUnlockKey({ connectionId }, context)
+  const isKeySaved = (): Promise<boolean> =>
+    watched.app.handlers.swarm.hasKeptUnlockKey({ connectionId }, context)
   const { autolock, unlockKeyKept } = await watched.app.handlers.swarm.details({ connectionId }, context)
   expect([autolock, unlockKeyKept, await isKeySaved()]).toEqual([true, true, true])
   expect((await watched.app.handlers.swarm.unlockKey({ connectionId }, context)).key).toBe(unlockKey)

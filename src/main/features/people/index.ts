@@ -1,5 +1,10 @@
 // Access tokens for the browser host.
-import { highestRole, type FindRequirement, type Role, type ResourceKind } from '../../../shared/access/access.ts'
+import {
+  highestRole,
+  type FindRequirement,
+  type Role,
+  type ResourceKind,
+} from '../../../shared/access/access.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { OwnedRule, Person } from '../../../shared/model/person.ts'
@@ -18,7 +23,9 @@ interface ResourceScope {
   readonly parts: StackResources
 }
 /** Finds the cluster and objects of a resource that a call identifies only by id. */
-export type ResourceResolvers = Readonly<Record<ResourceKind, (id: string) => ResourceScope | null | undefined>>
+export type ResourceResolvers = Readonly<
+  Record<ResourceKind, (id: string) => ResourceScope | null | undefined>
+>
 
 interface TokenRules {
   /** The enabled rules, by the id of the token that owns them. */
@@ -109,7 +116,10 @@ export function createPeopleFeature(
           field: 'stacks',
           hint: 'Choose the role operator or viewer.',
         })
-      const { id, token } = people.add({ ...draft, clusters: draft.clusters?.map(resolveConnectionId) ?? null })
+      const { id, token } = people.add({
+        ...draft,
+        clusters: draft.clusters?.map(resolveConnectionId) ?? null,
+      })
       recordAudit(
         caller,
         'person.add',

@@ -48,7 +48,10 @@ const objectKinds: readonly string[] = [
 ] satisfies ObjectKind[]
 const isObject = (kind: StackResource['kind']): kind is ObjectKind => objectKinds.includes(kind)
 
-export function createStackScope(stacks: readonly string[], { clusters, volumes, findResource }: StackScopeDeps): OwnStacks {
+export function createStackScope(
+  stacks: readonly string[],
+  { clusters, volumes, findResource }: StackScopeDeps,
+): OwnStacks {
   const scope = { names: new Set(stacks) }
   /** Objects that this token changed. It must see the result even if their names lack the stack prefix. */
   const changed = new Set<string>()

@@ -58,7 +58,8 @@ const LAST_USED_PRECISION_MS = 60_000
 
 /** A plain hash is enough, because a token has 256 random bits. */
 const hashOf = (token: string): string => createHash('sha256').update(token).digest('hex')
-const isExpired = ({ expiresAt }: StoredToken): boolean => expiresAt !== null && Date.parse(expiresAt) <= Date.now()
+const isExpired = ({ expiresAt }: StoredToken): boolean =>
+  expiresAt !== null && Date.parse(expiresAt) <= Date.now()
 
 export interface TokenState {
   readonly id: string

@@ -41,9 +41,13 @@ export async function checkCredentials(
       throw new AppError('registry.refused', `${server} rejected these credentials: ${message}`)
     }
     if (/server gave HTTP response/i.test(message)) {
-      throw new AppError('registry.unreachable', `${server} uses HTTP, but Docker requires HTTPS: ${message}`, {
-        hint: 'Give the registry a certificate, or add it to insecure-registries in daemon.json on every node.',
-      })
+      throw new AppError(
+        'registry.unreachable',
+        `${server} uses HTTP, but Docker requires HTTPS: ${message}`,
+        {
+          hint: 'Give the registry a certificate, or add it to insecure-registries in daemon.json on every node.',
+        },
+      )
     }
     throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${message}`, {
       hint: 'Check the registry’s address, and that the connected node can reach it.',

@@ -71,7 +71,11 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
       const config = (await readConfig(path)) ?? {}
       const { credHelpers, credsStore } = config
       const [single, all] = await Promise.all([
-        Promise.all(Object.entries(credHelpers ?? {}).map(([key, helper]) => listRegistryHelperEntry(key, helper, deps))),
+        Promise.all(
+          Object.entries(credHelpers ?? {}).map(([key, helper]) =>
+            listRegistryHelperEntry(key, helper, deps),
+          ),
+        ),
         credsStore ? listHelperEntries(credsStore, deps) : listFileEntries(config, path),
       ])
       const found = new Map<string, DockerCredentialEntry>()
@@ -83,7 +87,11 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   }
 }
 
-async function listRegistryHelperEntry(key: string, helper: string, deps: HelperDeps): Promise<DockerCredentialEntry[]> {
+async function listRegistryHelperEntry(
+  key: string,
+  helper: string,
+  deps: HelperDeps,
+): Promise<DockerCredentialEntry[]> {
   const server = normalizeRegistry(key)
   const { login, trouble } = await fromHelper(helper, server, deps)
   if (login === null && trouble === null) return []
@@ -141,7 +149,8 @@ const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(tr
 function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
   const all = Object.entries(entries ?? {})
   return (
-    all.find(([key]) => key === toAuthAddress(server)) ?? all.find(([key]) => normalizeRegistry(key) === server)
+    all.find(([key]) => key === toAuthAddress(server)) ??
+    all.find(([key]) => normalizeRegistry(key) === server)
   )
 }
 
@@ -185,7 +194,11 @@ const getResponse = z.looseObject({ Username: z.string(), Secret: z.string() })
 /** Usernames by server. */
 const listResponse = z.record(z.string(), z.string())
 
-async function getFromHelper(name: string, server: string, deps: HelperDeps): Promise<HelperResult<HelperCredentials>> {
+async function getFromHelper(
+  name: string,
+  server: string,
+  deps: HelperDeps,
+): Promise<HelperResult<HelperCredentials>> {
   const { value, trouble } = await runHelper(name, 'get', server, deps, getResponse)
   // Some helpers return an empty secret instead of a not-found error.
   if (value === null || value.Secret === '') return { value: null, trouble }

@@ -8,7 +8,12 @@ import { createRegistryAuthLookup } from './registryAuth.ts'
 import { createRegistryTable } from './registryTable.ts'
 
 export { checkCredentials } from './checkCredentials.ts'
-export { getUpdateAuth, getRegistryAuthSource, registryAuthSourceOf, type RegistryAuthSource } from './registryAuthSource.ts'
+export {
+  getUpdateAuth,
+  getRegistryAuthSource,
+  registryAuthSourceOf,
+  type RegistryAuthSource,
+} from './registryAuthSource.ts'
 export type { Registries } from './registries.ts'
 export { decodeRegistryAuth, encodeRegistryAuth } from './registryAuth.ts'
 

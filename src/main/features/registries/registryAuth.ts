@@ -44,4 +44,6 @@ const authSchema = z.object({
 })
 /** Returns null if the header is missing or contains no credentials. */
 export const decodeRegistryAuth = (value: string | null): RegistryAuthConfig | null =>
-  value === null ? null : (authSchema.safeParse(tryParseJson(Buffer.from(value, 'base64').toString())).data ?? null)
+  value === null
+    ? null
+    : (authSchema.safeParse(tryParseJson(Buffer.from(value, 'base64').toString())).data ?? null)

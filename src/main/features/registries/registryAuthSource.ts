@@ -7,14 +7,20 @@ import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 export type RegistryAuthSource = 'spec' | 'previous-spec' | null
 
 /** @param previousImage empty if the service was never updated */
-export function getRegistryAuthSource(image: string, currentImage: string, previousImage: string): RegistryAuthSource {
+export function getRegistryAuthSource(
+  image: string,
+  currentImage: string,
+  previousImage: string,
+): RegistryAuthSource {
   const { registry } = parseImage(image)
   if (parseImage(currentImage).registry === registry) return 'spec'
   return previousImage !== '' && parseImage(previousImage).registry === registry ? 'previous-spec' : null
 }
 
-export const registryAuthSourceOf = ({ Spec: spec, PreviousSpec: previous }: RawService, image: string): RegistryAuthSource =>
-  getRegistryAuthSource(image, imageOf(spec), previous ? imageOf(previous) : '')
+export const registryAuthSourceOf = (
+  { Spec: spec, PreviousSpec: previous }: RawService,
+  image: string,
+): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), previous ? imageOf(previous) : '')
 
 /** Base64 for `{}`, which `docker service update --with-registry-auth` sends if the user is not logged in. */
 const emptyAuth = 'e30='
@@ -24,6 +30,7 @@ export function getUpdateAuth(
   registryAuth: string | undefined,
   source: RegistryAuthSource,
 ): { readonly registryAuth: string | undefined; readonly query: Readonly<Record<string, string>> } {
-  if (registryAuth !== undefined || source === null) return { registryAuth: registryAuth ?? emptyAuth, query: {} }
+  if (registryAuth !== undefined || source === null)
+    return { registryAuth: registryAuth ?? emptyAuth, query: {} }
   return { registryAuth: undefined, query: { registryAuthFrom: source } }
 }

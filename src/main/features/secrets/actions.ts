@@ -38,7 +38,9 @@ const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
 const label = defineAction<'secret.labels' | 'config.labels'>({
   preview: async (action, { engine, signal }) => {
     const [kind, reference] =
-      action.kind === 'secret.labels' ? (['secret', action.secret] as const) : (['config', action.config] as const)
+      action.kind === 'secret.labels'
+        ? (['secret', action.secret] as const)
+        : (['config', action.config] as const)
     return labelObjectPreview(await getObject(engine, kind, reference, signal), action.labels)
   },
   run: (action, { engine, signal }) => labelObject(engine, action, signal),
@@ -50,7 +52,8 @@ const remove = defineAction<'secret.remove' | 'config.remove'>({
     const references = action.kind === 'secret.remove' ? action.secrets : action.configs
     const objects = resolveObjects(kind, await listObjects(engine, kind, signal), references)
     const names = objects.map(({ name }) => name)
-    const named = action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names }
+    const named =
+      action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names }
     return { ...removeObjectsPreview(kind, objects), commands: commandLine(named) }
   },
   run: (action, { engine, signal }) => removeObjects(engine, action, signal),

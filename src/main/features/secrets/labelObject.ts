@@ -63,7 +63,10 @@ export async function labelObject(
     const labels = { labels: { ...previous }, from: action.labels }
     return {
       target: { kind, id, name },
-      follow: { kind: 'nothing', detail: changeCount === 1 ? '1 label changed' : `${changeCount} labels changed` },
+      follow: {
+        kind: 'nothing',
+        detail: changeCount === 1 ? '1 label changed' : `${changeCount} labels changed`,
+      },
       warnings: [],
       undo:
         changeCount === 0

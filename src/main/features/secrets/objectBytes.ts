@@ -51,7 +51,8 @@ function bytesOf(data: ObjectData): Buffer {
   }
 }
 
-const invalidDataError = (message: string): AppError => new AppError('input.invalid', message, { field: 'data' })
+const invalidDataError = (message: string): AppError =>
+  new AppError('input.invalid', message, { field: 'data' })
 
 /** Docker may echo its input in an error. Returns a copy of the error without the value or the cause. */
 export function redactValue(error: unknown, bytes: Buffer): unknown {
@@ -65,7 +66,12 @@ export function redactValue(error: unknown, bytes: Buffer): unknown {
   // Also match the JSON-escaped value, and single lines in case only part of the value is echoed.
   const quoted = JSON.stringify(encodings[0]).slice(1, -1)
   const lines = (encodings[0] ?? '').split(/\r?\n/).filter((line) => line.trim().length >= 4)
-  const fragments = [...encodings, quoted, ...lines, ...lines.map((line) => JSON.stringify(line).slice(1, -1))]
+  const fragments = [
+    ...encodings,
+    quoted,
+    ...lines,
+    ...lines.map((line) => JSON.stringify(line).slice(1, -1)),
+  ]
   const scrub = (text: string): string =>
     fragments.filter((part) => part !== '').reduce((result, form) => result.replaceAll(form, '…'), text)
   return new AppError(error.code, scrub(error.message), {

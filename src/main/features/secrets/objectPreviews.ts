@@ -1,7 +1,12 @@
 // Previews for creating, labeling and removing secrets and configs.
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { recreatedByStackWarning, consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import {
+  recreatedByStackWarning,
+  consequence,
+  pluralize,
+  formatList,
+} from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { CreateObjectAction } from './createObject.ts'
 import { nameTakenError } from './rawObject.ts'

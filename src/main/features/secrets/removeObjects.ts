@@ -42,7 +42,10 @@ export async function removeObjects(
       found.length === 1 && only !== undefined
         ? { kind, id: only.id, name: only.name }
         : { kind, id: null, name: pluralize(found.length, kind) },
-    follow: { kind: 'nothing', detail: `${formatList(names)} ${names.length === 1 ? 'was' : 'were'} removed` },
+    follow: {
+      kind: 'nothing',
+      detail: `${formatList(names)} ${names.length === 1 ? 'was' : 'were'} removed`,
+    },
     warnings: [],
     undo: null,
     action: action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names },

@@ -8,7 +8,14 @@ import type { StepTools, AcceptedAction } from '../../core/actions/acceptedActio
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { retryRequest, watch, type StepProgress, type Outcome, type Step, runSteps } from '../../core/actions/steps.ts'
+import {
+  retryRequest,
+  watch,
+  type StepProgress,
+  type Outcome,
+  type Step,
+  runSteps,
+} from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
@@ -109,7 +116,9 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
     title: `Remove ${object.name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const removed = yield* retryRequest(tools, signal, (engine, each) => deleteObject(engine, kind, object, each))
+        const removed = yield* retryRequest(tools, signal, (engine, each) =>
+          deleteObject(engine, kind, object, each),
+        )
         return removed === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
@@ -130,7 +139,8 @@ function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedA
   if (existing !== null && existing.users.length > 0) return null
   const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
   const [before] = previousNames
-  if (previousNames.length !== 1 || before === undefined || !kept.some(({ name }) => name === before)) return null
+  if (previousNames.length !== 1 || before === undefined || !kept.some(({ name }) => name === before))
+    return null
   const back = { data: { from: 'version' as const, name: before }, keep: 50 }
   return kind === 'secret'
     ? { kind: 'secret.rotate', secret: to, ...back }
@@ -148,13 +158,19 @@ interface VersionChange {
 }
 
 /** @param onMoved called once the update has started, unless it was rolled back or superseded */
-function moveServiceStep(move: VersionChange, { id, name, uses }: AffectedService, onMoved: () => void): Step {
+function moveServiceStep(
+  move: VersionChange,
+  { id, name, uses }: AffectedService,
+  onMoved: () => void,
+): Step {
   const { to } = move
   return {
     title: uses.length === 0 ? `Resume the update of ${name} to ${to.name}` : `Move ${name} to ${to.name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const started = yield* retryRequest(tools, signal, (engine, each) => switchVersion(engine, id, move, each))
+        const started = yield* retryRequest(tools, signal, (engine, each) =>
+          switchVersion(engine, id, move, each),
+        )
         if (started === null) return { state: 'stopped' }
         if (started.value === 'runsNowhere') {
           onMoved()
@@ -202,7 +218,8 @@ const updateFailedError = (name: string, detail: string): AppError =>
   })
 
 const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolean =>
-  replaceReferences(spec, kind, oldIds, to) === null && replaceReferences(spec, kind, new Set([to.id]), to) !== null
+  replaceReferences(spec, kind, oldIds, to) === null &&
+  replaceReferences(spec, kind, new Set([to.id]), to) !== null
 
 /**
  * Sends nothing if the service already uses the new version, for example after a lost response. If its update
@@ -279,7 +296,12 @@ export function replaceReferences(
         ...container,
         ...(updated === undefined ? {} : { [field]: updated }),
         ...(isCredential
-          ? { Privileges: { ...currentPrivileges, CredentialSpec: { ...currentPrivileges?.CredentialSpec, Config: to.id } } }
+          ? {
+              Privileges: {
+                ...currentPrivileges,
+                CredentialSpec: { ...currentPrivileges?.CredentialSpec, Config: to.id },
+              },
+            }
           : {}),
       },
     },

@@ -26,7 +26,12 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     (await lab.exec('node1', 'docker', ...args)).trim()
   /** Avoids node1, which the tests disconnect and kill. */
   const createService = (name: string, secret: string, ...flags: string[]): Promise<string> => {
-    const placement = ['--constraint', 'node.hostname!=node1', '--secret', `source=${secret},target=pw,mode=0400`]
+    const placement = [
+      '--constraint',
+      'node.hostname!=node1',
+      '--secret',
+      `source=${secret},target=pw,mode=0400`,
+    ]
     const timing = ['--stop-grace-period', '100ms', '--update-monitor', '1s', '--restart-delay', '200ms']
     const image = 'registry.lab:5000/web:1.0'
     return docker('service', 'create', '--detach', '--name', name, ...placement, ...timing, ...flags, image)
@@ -77,7 +82,9 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     }
     const done = await swarmdeck.until(started, ({ state }) => state !== 'running', 240_000)
     expect(done.state, formatOperation(done)).toBe('converged')
-    expect(await secretUsage(...servicesOf(secret))).toEqual(servicesOf(secret).map((name) => `${name} ${secret}_v2 pw`))
+    expect(await secretUsage(...servicesOf(secret))).toEqual(
+      servicesOf(secret).map((name) => `${name} ${secret}_v2 pw`),
+    )
     expect(await secrets(secret)).toEqual([secret, `${secret}_v2`])
     await docker('service', 'rm', ...servicesOf(secret))
   })
@@ -106,7 +113,9 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     )
     const done = await swarmdeck.runToEnd(connection, again)
     expect(done.state, formatOperation(done)).toBe('converged')
-    expect(await secretUsage(...servicesOf(secret))).toEqual(servicesOf(secret).map((name) => `${name} ${secret}_v2 pw`))
+    expect(await secretUsage(...servicesOf(secret))).toEqual(
+      servicesOf(secret).map((name) => `${name} ${secret}_v2 pw`),
+    )
     await docker('service', 'rm', ...servicesOf(secret))
   })
 

@@ -189,7 +189,9 @@ describe('a rotation', () => {
     const stack = { 'com.docker.stack.namespace': 'shop' }
     const all = [
       secret('shop_db', [], { labels: { ...stack, team: 'blue' }, stack: 'shop' }),
-      secret('shop_db_v2', [user('shop_api', { stack: 'shop' })], { labels: { [versionOfLabel]: 'shop_db' } }),
+      secret('shop_db_v2', [user('shop_api', { stack: 'shop' })], {
+        labels: { [versionOfLabel]: 'shop_db' },
+      }),
     ]
     const createCommand = rotationCommands(planRotation(rotate('shop_db'), all))[0]
     expect(createCommand).toBe('docker secret create --label team=blue shop_db_v3 -')

@@ -3,7 +3,10 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 
 export function rotationCommands({ kind, from, to, existing, affected, pruned }: RotationPlan): string[] {
-  const labels = getInheritedLabels(from).flatMap(([key, value]) => ['--label', value === '' ? key : `${key}=${value}`])
+  const labels = getInheritedLabels(from).flatMap(([key, value]) => [
+    '--label',
+    value === '' ? key : `${key}=${value}`,
+  ])
   const template = from.templating === null ? [] : ['--template-driver', from.templating]
   return [
     ...(existing === null ? [shellLine(['docker', kind, 'create', ...labels, ...template, to, '-'])] : []),

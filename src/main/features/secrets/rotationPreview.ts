@@ -29,7 +29,9 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
       existing === null
         ? consequence('ok', `${to} is created.`, `It has the new value${describeLabels(plan)}.`)
         : consequence('ok', `${to} already exists.`, 'No new version is created.'),
-      ...affected.slice(0, rest > 1 ? MAX_LISTED_SERVICES : affected.length).flatMap((service) => describeMove(plan, service, context)),
+      ...affected
+        .slice(0, rest > 1 ? MAX_LISTED_SERVICES : affected.length)
+        .flatMap((service) => describeMove(plan, service, context)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services move.`)] : []),
       ...(affected.length === 0 && unrelated.length === 0
         ? [
@@ -90,7 +92,10 @@ const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): 
   )
 
 /** Databases read their password file only during initialization. */
-function databasePasswordWarnings({ kind, affected }: RotationPlan, { facts }: RotationContext): Consequence[] {
+function databasePasswordWarnings(
+  { kind, affected }: RotationPlan,
+  { facts }: RotationContext,
+): Consequence[] {
   const databases = affected.filter(({ id }) => {
     const { image = '', env = [] } = facts.get(id) ?? {}
     return (
@@ -108,7 +113,11 @@ function databasePasswordWarnings({ kind, affected }: RotationPlan, { facts }: R
   ]
 }
 
-function describeMove({ kind, to }: RotationPlan, { id, name, uses }: AffectedService, context: RotationContext): Consequence[] {
+function describeMove(
+  { kind, to }: RotationPlan,
+  { id, name, uses }: AffectedService,
+  context: RotationContext,
+): Consequence[] {
   const service = context.services.get(id)
   const facts = context.facts.get(id)
   const count = service?.running ?? 0
@@ -127,7 +136,11 @@ function describeMove({ kind, to }: RotationPlan, { id, name, uses }: AffectedSe
           `${name} resumes its update to ${to}.`,
           'The update is paused, so some tasks may still use the old version.',
         )
-      : consequence('busy', `${name} moves from ${sources} to ${to}.`, `Still mounted at ${targets}; ${effect}.`),
+      : consequence(
+          'busy',
+          `${name} moves from ${sources} to ${to}.`,
+          `Still mounted at ${targets}; ${effect}.`,
+        ),
     ...(service !== undefined && !runsAsJob && service.running < service.desired
       ? [
           consequence(

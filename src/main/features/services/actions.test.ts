@@ -212,7 +212,9 @@ test('never sends a service’s credentials to another registry, and restores th
     image: 'ghcr.io/shop/web:1',
     withRegistryAuth: true,
   })
-  expect(withoutCredentials.warnings.join()).toMatch(/no credentials for that registry; the nodes pull anonymously/)
+  expect(withoutCredentials.warnings.join()).toMatch(
+    /no credentials for that registry; the nodes pull anonymously/,
+  )
 })
 
 test('an update never removes Placement, which would put managers in a crash loop', async () => {

@@ -1,7 +1,15 @@
 // Normalizes a service spec so that the spec that was sent and the spec that Docker returns compare equal.
 // Empty values and Docker's defaults are removed.
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { getPath, isRecord, listOf, recordOf, stableStringify, textOf, withPath } from '../../../shared/util/json.ts'
+import {
+  getPath,
+  isRecord,
+  listOf,
+  recordOf,
+  stableStringify,
+  textOf,
+  withPath,
+} from '../../../shared/util/json.ts'
 
 /** Network names by ID. */
 export type NetworkNames = ReadonlyMap<string, string>
@@ -66,10 +74,14 @@ export function canonicalizeSpec(spec: Json, networks: NetworkNames): Json {
   const job = mode['ReplicatedJob']
   if (isRecord(job)) {
     const maxConcurrent = job['MaxConcurrent'] ?? 1
-    const counts = { MaxConcurrent: maxConcurrent, TotalCompletions: job['TotalCompletions'] ?? maxConcurrent }
+    const counts = {
+      MaxConcurrent: maxConcurrent,
+      TotalCompletions: job['TotalCompletions'] ?? maxConcurrent,
+    }
     result = withPath(result, ['Mode'], { ReplicatedJob: counts })
   }
-  if (getPath(result, 'EndpointSpec', 'Mode') === 'vip') result = withPath(result, ['EndpointSpec', 'Mode'], undefined)
+  if (getPath(result, 'EndpointSpec', 'Mode') === 'vip')
+    result = withPath(result, ['EndpointSpec', 'Mode'], undefined)
   if (isRecord(result['EndpointSpec']) && Object.keys(result['EndpointSpec']).length === 0) {
     result = withPath(result, ['EndpointSpec'], undefined)
   }
@@ -125,7 +137,13 @@ function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
   }
   if (isUserDefined || keepIfZero.has(key)) return value
   const normalized = caseInsensitiveKeys.has(key) && typeof value === 'string' ? value.toLowerCase() : value
-  if (normalized === '' || normalized === 0 || normalized === false || normalized === defaults[key] || key === discardedKey)
+  if (
+    normalized === '' ||
+    normalized === 0 ||
+    normalized === false ||
+    normalized === defaults[key] ||
+    key === discardedKey
+  )
     return undefined
   return normalized
 }
@@ -136,6 +154,9 @@ function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
  */
 export function restartsTasks(before: Json, after: Json): boolean {
   const fingerprint = (spec: Json): string =>
-    stableStringify([withPath(recordOf(spec['TaskTemplate']), ['Placement'], undefined), recordOf(spec['EndpointSpec'])])
+    stableStringify([
+      withPath(recordOf(spec['TaskTemplate']), ['Placement'], undefined),
+      recordOf(spec['EndpointSpec']),
+    ])
   return fingerprint(before) !== fingerprint(after)
 }

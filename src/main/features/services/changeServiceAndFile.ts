@@ -28,7 +28,11 @@ interface Change {
   } | null
 }
 
-export async function changeServiceAndFile(context: ActionContext, action: ChangeAction, change: Change): Promise<AcceptedAction> {
+export async function changeServiceAndFile(
+  context: ActionContext,
+  action: ChangeAction,
+  change: Change,
+): Promise<AcceptedAction> {
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
@@ -88,5 +92,10 @@ export const previewServiceAndFile = (
 ): Promise<PreviewBody> =>
   previewServiceAction(action, context, (details) => {
     const { Spec: spec } = details.raw
-    return context.tools.stackFile.preview(context, action, [spec, ensureSameMajor(spec, apply(spec))], preview(details))
+    return context.tools.stackFile.preview(
+      context,
+      action,
+      [spec, ensureSameMajor(spec, apply(spec))],
+      preview(details),
+    )
   })

@@ -82,7 +82,12 @@ export async function createService(
 }
 
 /** Like the CLI, send IDs, so that a network created later with the same name has no effect. */
-async function resolveNetworkId(engine: Engine, name: string, field: string, signal: AbortSignal): Promise<string> {
+async function resolveNetworkId(
+  engine: Engine,
+  name: string,
+  field: string,
+  signal: AbortSignal,
+): Promise<string> {
   const path = `/networks/${encodeURIComponent(name)}`
   try {
     const response = await engineRequest(
@@ -226,7 +231,10 @@ const policyOf = (policy: UpdatePolicy): Record<string, unknown> => ({
 
 type PreviewState = Pick<ClusterState, 'nodes' | 'services' | 'networks' | 'pressures'>
 
-export function createPreview(draft: ServiceDraft, state: PreviewState): Omit<ActionPreview, 'commands' | 'asOf'> {
+export function createPreview(
+  draft: ServiceDraft,
+  state: PreviewState,
+): Omit<ActionPreview, 'commands' | 'asOf'> {
   return {
     title: `Create ${draft.name}?`,
     intro: '',
@@ -296,7 +304,11 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
       ? 'Only one task per node can use a host-mode port.'
       : `The limit is ${perNode} per node.`
     return [
-      consequence('warn', `Only ${capacity} of ${draft.mode.replicas} tasks can be scheduled${rules}.`, reason),
+      consequence(
+        'warn',
+        `Only ${capacity} of ${draft.mode.replicas} tasks can be scheduled${rules}.`,
+        reason,
+      ),
     ]
   }
   return [
@@ -326,7 +338,11 @@ export function checkPortConflicts(
       holder.ports.some(({ published, mode }) => published === port.published && mode === 'ingress')
     return [
       areBothIngress
-        ? consequence('bad', `Port ${label} is already published by ${holder.name}.`, 'Docker will reject it.')
+        ? consequence(
+            'bad',
+            `Port ${label} is already published by ${holder.name}.`,
+            'Docker will reject it.',
+          )
         : consequence(
             'warn',
             `Port ${label} is also used by ${holder.name}.`,

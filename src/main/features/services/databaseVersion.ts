@@ -1,6 +1,10 @@
 // Prevents updating a database to an image that may be incompatible with its data files.
 import { z } from 'zod'
-import { formatMajorVersion, majorOf, missingVersionMessage } from '../../../shared/databases/databaseEngines.ts'
+import {
+  formatMajorVersion,
+  majorOf,
+  missingVersionMessage,
+} from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -41,10 +45,14 @@ export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
   const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
   const isOtherData = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
   if (engineOf(current) !== undefined && isOtherData)
-    throw new AppError('input.invalid', `A rollback would give ${current.Name} the data of another version.`, {
-      field: 'service',
-      hint: 'On the service’s Database tab, use Switch… next to that version.',
-    })
+    throw new AppError(
+      'input.invalid',
+      `A rollback would give ${current.Name} the data of another version.`,
+      {
+        field: 'service',
+        hint: 'On the service’s Database tab, use Switch… next to that version.',
+      },
+    )
 }
 
 interface Versioning {

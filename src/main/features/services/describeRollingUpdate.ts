@@ -56,7 +56,11 @@ function checkStartFirstCapacity({ service, clusterTasks, services, nodes }: Ser
 export function formatPace(count: number, policy: ChangePolicy): string {
   const batchSize = getBatchSize(count, policy)
   const batches =
-    batchSize === count ? (count === 1 ? '' : ', all at once') : `, ${batchSize === 1 ? 'one' : batchSize} at a time`
+    batchSize === count
+      ? count === 1
+        ? ''
+        : ', all at once'
+      : `, ${batchSize === 1 ? 'one' : batchSize} at a time`
   return `${batches}; ${estimateDuration(Math.ceil(count / batchSize), policy)}`
 }
 

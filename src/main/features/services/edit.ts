@@ -65,7 +65,10 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
     )
   }
   return rawSpec.parse(
-    changes.reduce((result: Readonly<Record<string, unknown>>, each) => withSetting(result, each, names), spec),
+    changes.reduce(
+      (result: Readonly<Record<string, unknown>>, each) => withSetting(result, each, names),
+      spec,
+    ),
   )
 }
 
@@ -102,7 +105,9 @@ const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>)
 /** Ignores platforms, because they are looked up again with the image. */
 const isSame = (one: RawSpec, other: RawSpec): boolean => {
   const [a, b] = [one, other].map((spec) =>
-    stableStringify(canonicalizeSpec(withPath(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map())),
+    stableStringify(
+      canonicalizeSpec(withPath(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map()),
+    ),
   )
   return a === b
 }
@@ -153,8 +158,8 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
       ...(replicas !== null && touches('replicas')
         ? scalePreview({ kind: 'service.scale', service: service.name, replicas }, context).consequences
         : []),
-      ...findUnschedulable([{ name: service.name, spec: after }], [...nodes.values()]).map(({ message, hint }) =>
-        consequence('bad', message, hint),
+      ...findUnschedulable([{ name: service.name, spec: after }], [...nodes.values()]).map(
+        ({ message, hint }) => consequence('bad', message, hint),
       ),
       ...(touches('ports')
         ? [...checkPortConflicts(readPorts(after), others), ...checkRoutingMesh(readPorts(after), context)]
@@ -198,8 +203,13 @@ export const edit = defineAction<'service.edit'>({
       apply: (spec) => applyEdits(spec, changes, names),
       image:
         image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
-      undo: (before, after) => undoOf({ ...action, changes: withPreviousValues(before) }, before, after, names),
-      toRecordedAction: (before) => ({ ...action, service: before.Name, changes: withPreviousValues(before) }),
+      undo: (before, after) =>
+        undoOf({ ...action, changes: withPreviousValues(before) }, before, after, names),
+      toRecordedAction: (before) => ({
+        ...action,
+        service: before.Name,
+        changes: withPreviousValues(before),
+      }),
     })
   },
 })

@@ -30,7 +30,9 @@ export function estimateCapacity(
 ): CapacityEstimate {
   const eligible = eligibleNodes(nodes.values(), service.constraints)
   const loads = loadsOf(tasks, services)
-  const available = eligible.filter((node) => findPlacementFailure(node, service, loads.get(node.id)) === null)
+  const available = eligible.filter(
+    (node) => findPlacementFailure(node, service, loads.get(node.id)) === null,
+  )
   const placed = assignTasks(
     service,
     count,
@@ -43,6 +45,8 @@ export function estimateCapacity(
     },
   )
   const reasons =
-    placed >= count ? [] : eligible.flatMap((node) => findPlacementFailure(node, service, loads.get(node.id))?.why ?? [])
+    placed >= count
+      ? []
+      : eligible.flatMap((node) => findPlacementFailure(node, service, loads.get(node.id))?.why ?? [])
   return { placed, eligible, available, reasons }
 }

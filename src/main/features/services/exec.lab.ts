@@ -107,7 +107,9 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
   })
 
   it('runs once in every task', async () => {
-    const ended = await lab.runToEnd(exec('echo x >>/runs; cat /runs', { service: 'exec-global', tasks: 'all' }))
+    const ended = await lab.runToEnd(
+      exec('echo x >>/runs; cat /runs', { service: 'exec-global', tasks: 'all' }),
+    )
     const nodes = dockerOn(1, 'node', 'ls', '--format', '{{.Hostname}}').split('\n')
     expect(ended.state).toBe('converged')
     expect(commandResults(ended).toSorted((a, b) => a.node.localeCompare(b.node))).toMatchObject(

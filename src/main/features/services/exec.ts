@@ -196,7 +196,11 @@ async function* runInTargets(
   signal: AbortSignal,
 ): AsyncGenerator<StepStatus> {
   const maxBytes = Math.min(MAX_TASK_OUTPUT_BYTES, Math.ceil(MAX_TOTAL_OUTPUT_BYTES / targets.length))
-  let steps = targets.map((each): OperationStep => ({ title: formatTarget(each), state: 'waiting', detail: '' }))
+  let steps = targets.map((each): OperationStep => ({
+    title: formatTarget(each),
+    state: 'waiting',
+    detail: '',
+  }))
   const failures: AppError[] = []
   const report = (detail: string, log: readonly string[] = []): StepStatus => {
     const done = steps.filter(({ state }) => state === 'done').length
@@ -305,7 +309,10 @@ async function startExec(
 
 export const exec = defineAction<'service.exec'>({
   preview: async (action, { engine, tools, signal }) =>
-    previewExec(await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal), action),
+    previewExec(
+      await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal),
+      action,
+    ),
   run: async (action, { engine, tools, signal }) => {
     const context = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
     return startExec(context, action, tools, signal)

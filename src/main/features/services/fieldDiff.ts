@@ -13,7 +13,11 @@ export interface FieldDiff {
 }
 
 /** @param deployed this item's digests from Swarmdeck's last deploy, if there was one */
-export function diffFields(current: Fields, after: Fields, deployed: FieldDigests[string] | undefined): FieldDiff {
+export function diffFields(
+  current: Fields,
+  after: Fields,
+  deployed: FieldDigests[string] | undefined,
+): FieldDiff {
   const names = [...new Set([...after.keys(), ...current.keys()])]
   const fields = names.flatMap((name) => {
     const [oldValue, newValue] = [current.get(name), after.get(name)]
@@ -21,7 +25,9 @@ export function diffFields(current: Fields, after: Fields, deployed: FieldDigest
     const drift = deployed !== undefined && deployed[name] !== digestOf(oldValue?.compare)
     const shown = { name, now: oldValue?.shown ?? null, after: newValue?.shown ?? null, drift }
     if (shown.now === null || shown.now !== shown.after || !shown.now.includes(MASKED_VALUE)) return [shown]
-    return [{ ...shown, after: shown.now === MASKED_VALUE ? 'another value' : `${shown.now} (another value)` }]
+    return [
+      { ...shown, after: shown.now === MASKED_VALUE ? 'another value' : `${shown.now} (another value)` },
+    ]
   })
   // The stack's image label duplicates the image field, so report the change only once.
   const isImage = fields.some(({ name }) => name === 'image')

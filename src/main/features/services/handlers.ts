@@ -19,9 +19,7 @@ export function servicesHandlers(clusters: ClusterReader): Handlers['services'] 
         clusters.get(connectionId).feed,
       ),
     inspect: async ({ connectionId, service }, { signal }) =>
-      maskSharePasswords(
-        await inspectService(await clusters.engine(connectionId, signal), service, signal),
-      ),
+      maskSharePasswords(await inspectService(await clusters.engine(connectionId, signal), service, signal)),
     tasks: async ({ connectionId, service }, { signal }) =>
       listServiceTasks(
         await clusters.engine(connectionId, signal),

@@ -181,7 +181,8 @@ const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
 /** Errors: `engine.conflict` if the current image does not match `from`. */
 function applyImage(spec: RawSpec, { image: asked, from }: ImageAction): RawSpec {
   const current = imageOf(spec)
-  if (from !== undefined && from !== current) throw staleValueError(`The image of ${spec.Name}`, from, current)
+  if (from !== undefined && from !== current)
+    throw staleValueError(`The image of ${spec.Name}`, from, current)
   // Use the image as a stack file would list it. The digest is resolved on each deploy.
   return withImage(spec, { image: asked, platforms: null, warning: null })
 }
@@ -215,7 +216,11 @@ export const image = defineAction<'service.image'>({
   },
 })
 
-async function runAsRule(requested: ImageAction, service: RawService, context: ActionContext): Promise<AcceptedAction> {
+async function runAsRule(
+  requested: ImageAction,
+  service: RawService,
+  context: ActionContext,
+): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
   const { ID: id, Spec: spec } = service
   const current = imageOf(spec)
@@ -244,7 +249,11 @@ async function runAsRule(requested: ImageAction, service: RawService, context: A
   }
 }
 
-const send = (action: ImageAction, prepared: PreparedImage, context: ActionContext): Promise<AcceptedAction> =>
+const send = (
+  action: ImageAction,
+  prepared: PreparedImage,
+  context: ActionContext,
+): Promise<AcceptedAction> =>
   changeServiceAndFile(context, action, {
     apply: (spec) => applyImage(spec, action),
     image: prepared,
@@ -252,7 +261,11 @@ const send = (action: ImageAction, prepared: PreparedImage, context: ActionConte
     toRecordedAction: (before) => ({ ...action, service: before.Name, from: imageOf(before) }),
   })
 
-const unchanged = (action: ImageAction, { ID: id, Spec: spec }: RawService, detail: string): AcceptedAction => ({
+const unchanged = (
+  action: ImageAction,
+  { ID: id, Spec: spec }: RawService,
+  detail: string,
+): AcceptedAction => ({
   target: { kind: 'service', id, name: spec.Name },
   follow: { kind: 'nothing', detail },
   warnings: [],
@@ -286,5 +299,12 @@ function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageA
   if (previous === next || previous === '') return null
   // By the time of the undo, the service may no longer have credentials for the previous registry.
   const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
-  return { kind: 'service.image', service: before.Name, image: previous, from: next, withRegistryAuth, stackFile }
+  return {
+    kind: 'service.image',
+    service: before.Name,
+    image: previous,
+    from: next,
+    withRegistryAuth,
+    stackFile,
+  }
 }

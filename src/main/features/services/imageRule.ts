@@ -116,7 +116,8 @@ export async function findReasonToSkip(
     )
   }
 
-  const tasks = (await listTasksOf(context.engine, [normalized], new Map(), context.signal)).get(service.ID) ?? []
+  const tasks =
+    (await listTasksOf(context.engine, [normalized], new Map(), context.signal)).get(service.ID) ?? []
   const isRollback = state.startsWith('rollback')
   // An automatic rollback clears the previous spec, so only the failed tasks still name the image.
   const hasFailed =

@@ -37,7 +37,13 @@ export { checkFloatingDatabase, checkMajorVersion } from './databaseVersion.ts'
 export { applyEdits } from './edit.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
 export { findUnschedulable, findBlockedStartFirst, findEligibleNodes } from './placementChecks.ts'
-export { getAssignedPorts, portsConflict, findPortConflicts, publishedPorts, type PublishedPort } from './portConflicts.ts'
+export {
+  getAssignedPorts,
+  portsConflict,
+  findPortConflicts,
+  publishedPorts,
+  type PublishedPort,
+} from './portConflicts.ts'
 export { refuseFloatingDatabases } from './floatingDatabases.ts'
 export { prepareImage } from './image.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'

@@ -1,7 +1,12 @@
 // Finds services that no node can run because of constraints, platform, plugins or reservations.
 import type { PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { findStartFirstObstacles, findPlacementFailure, type Placeable, type PlacementFailure } from '../../../shared/swarm/placement.ts'
+import {
+  findStartFirstObstacles,
+  findPlacementFailure,
+  type Placeable,
+  type PlacementFailure,
+} from '../../../shared/swarm/placement.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { formatList } from '../../core/actions/consequence.ts'

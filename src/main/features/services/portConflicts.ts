@@ -51,7 +51,10 @@ export function getAssignedPorts(
 }
 
 /** `wanted` are the ports in the stack file. `others` are the ports of all other services that remain. */
-export function findPortConflicts(wanted: readonly PublishedPort[], others: readonly PublishedPort[]): PlanFinding[] {
+export function findPortConflicts(
+  wanted: readonly PublishedPort[],
+  others: readonly PublishedPort[],
+): PlanFinding[] {
   const findings: PlanFinding[] = []
   for (const [index, requested] of wanted.entries()) {
     const duplicate = wanted.slice(0, index).find((each) => portsConflict(each, requested))

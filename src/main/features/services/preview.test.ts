@@ -29,7 +29,10 @@ const spec = (overrides: Record<string, unknown> = {}, template: Record<string, 
     ...overrides,
   })
 function createContext(
-  overrides: Partial<ServiceContext> & { spec?: ReturnType<typeof spec>; previous?: ReturnType<typeof spec> } = {},
+  overrides: Partial<ServiceContext> & {
+    spec?: ReturnType<typeof spec>
+    previous?: ReturnType<typeof spec>
+  } = {},
 ): ServiceContext {
   const subject = overrides.service ?? service('web')
   const tasks = overrides.tasks ?? [task('web.1', 'node1'), task('web.2', 'node2'), task('web.3', 'node1')]
@@ -163,7 +166,9 @@ test('an update to the same tag does not promise a restart', () => {
 test('notes that an image from a different registry is pulled without credentials', () => {
   const action = parsed({ kind: 'service.image', service: 'web', image: 'ghcr.io/shop/web:2' })
   if (action.kind !== 'service.image') throw new Error('not an image')
-  expect(texts(imagePreview(action, createContext()))).toContain('The nodes pull from ghcr.io without credentials.')
+  expect(texts(imagePreview(action, createContext()))).toContain(
+    'The nodes pull from ghcr.io without credentials.',
+  )
   expect(texts(imagePreview({ ...action, withRegistryAuth: true }, createContext())).join()).not.toMatch(
     /without credentials/,
   )
@@ -176,7 +181,9 @@ test('warns about downtime if all tasks stop at once', () => {
     'The service is unavailable during the update.',
     'If new tasks fail, the update continues anyway.',
   ])
-  expect(texts(restartPreview(createContext({ tasks: [] })))).toEqual(['No tasks are running, so nothing restarts.'])
+  expect(texts(restartPreview(createContext({ tasks: [] })))).toEqual([
+    'No tasks are running, so nothing restarts.',
+  ])
 })
 
 test('a rollback shows current and resulting values, and masks possible secrets', () => {
@@ -219,7 +226,10 @@ test('a removal requires typing the name, and lists what is removed and what is 
     ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'ingress' }],
   })
   const result = removePreview(
-    createContext({ service: subject, spec: spec({}, { ContainerSpec: { Image: 'web:1', Mounts: mounts } }) }),
+    createContext({
+      service: subject,
+      spec: spec({}, { ContainerSpec: { Image: 'web:1', Mounts: mounts } }),
+    }),
   )
   expect(result).toMatchObject({ typedName: 'web', destructive: true, note: 'Cannot be undone.' })
   expect(texts(result)).toEqual([
@@ -275,7 +285,8 @@ function createNodeContext(overrides: Partial<NodeContext> = {}): NodeContext {
     ...overrides,
   }
 }
-const set = (availability: 'active' | 'pause', fixture = createNodeContext()) => availabilityPreview({ availability }, fixture)
+const set = (availability: 'active' | 'pause', fixture = createNodeContext()) =>
+  availabilityPreview({ availability }, fixture)
 
 test('pausing a node keeps its tasks, and activating it does not move tasks back', () => {
   expect(texts(set('pause', createNodeContext({ tasks: [task('web.1', 'node3')] })))).toEqual([
@@ -312,11 +323,12 @@ test('a node label change lists the services whose placement is affected', () =>
     'bulk may run there.',
     'agent starts a task there.',
   ])
-  expect(texts(labelsPreview({ ...subject.labels, x: '1' }, { node: subject, tasks: [], services }))).toEqual([
-    'Adds x=1.',
-    'No service depends on these labels.',
+  expect(texts(labelsPreview({ ...subject.labels, x: '1' }, { node: subject, tasks: [], services }))).toEqual(
+    ['Adds x=1.', 'No service depends on these labels.'],
+  )
+  expect(texts(labelsPreview(subject.labels, { node: subject, tasks: [], services }))).toEqual([
+    'Nothing changes.',
   ])
-  expect(texts(labelsPreview(subject.labels, { node: subject, tasks: [], services }))).toEqual(['Nothing changes.'])
 })
 
 test('evaluates constraints the same way as SwarmKit', () => {
@@ -346,7 +358,9 @@ test('a start-first update warns if the old tasks hold resources that the new ta
   }))
   const order = spec({ UpdateConfig: { Parallelism: 1, Order: 'start-first' } })
   const result = (running: typeof tasks) =>
-    texts(restartPreview(createContext({ service: subject, spec: order, tasks: running, clusterTasks: running })))
+    texts(
+      restartPreview(createContext({ service: subject, spec: order, tasks: running, clusterTasks: running })),
+    )
   const message = 'The update cannot finish: no node can run a new task while the old one is running.'
   expect(result(tasks)).toContain(message)
   expect(result(tasks.slice(0, 1))).not.toContain(message)

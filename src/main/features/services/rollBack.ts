@@ -73,7 +73,11 @@ const previousSpecSchema = z
   .nullish()
 
 /** Lists the secrets and configs in a PreviousSpec that no longer exist, such as `secret db_password`. */
-export async function findMissingObjects(engine: Engine, previous: unknown, signal: AbortSignal): Promise<string[]> {
+export async function findMissingObjects(
+  engine: Engine,
+  previous: unknown,
+  signal: AbortSignal,
+): Promise<string[]> {
   const container = previousSpecSchema.parse(previous)?.TaskTemplate.ContainerSpec
   const missing = async (kind: ObjectKind, used: ReadonlyArray<{ id: string; name: string }>) => {
     if (used.length === 0) return []
@@ -99,12 +103,16 @@ export function rollbackPreview(
   const { Spec: current, PreviousSpec: previous } = context.raw
   if (!previous) throw noPreviousSpecError(name)
   assertSafeRollback(current, previous)
-  const [currentFields, previousFields] = [current, previous].map((spec) => serviceFields(canonicalizeSpec(spec, networks)))
+  const [currentFields, previousFields] = [current, previous].map((spec) =>
+    serviceFields(canonicalizeSpec(spec, networks)),
+  )
   const changed =
     currentFields === undefined || previousFields === undefined
       ? []
       : // Platforms are derived from the image.
-        diffFields(currentFields, previousFields, undefined).fields.filter((field) => !field.name.startsWith('platforms.'))
+        diffFields(currentFields, previousFields, undefined).fields.filter(
+          (field) => !field.name.startsWith('platforms.'),
+        )
   const stops = replicasOf(previous) === 0 && replicasOf(current) !== 0
   return {
     title: `Roll ${name} back?`,
@@ -129,7 +137,10 @@ export function rollbackPreview(
               'The previous version was scaled to 0, for example during a volume backup. Scale it up afterward.',
             ),
           ]
-        : describeRollingUpdate({ ...context, raw: { ...context.raw, Spec: previous } }, rollbackPolicy(current))),
+        : describeRollingUpdate(
+            { ...context, raw: { ...context.raw, Spec: previous } },
+            rollbackPolicy(current),
+          )),
     ],
     confirm: `Roll ${name} back`,
     destructive: stops,

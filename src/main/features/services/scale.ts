@@ -26,7 +26,8 @@ function applyScale(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
       hint: 'Change its constraints instead, or scale a replicated service.',
     })
   }
-  if (from !== undefined && from !== current) throw staleValueError(`The replica count of ${spec.Name}`, from, current)
+  if (from !== undefined && from !== current)
+    throw staleValueError(`The replica count of ${spec.Name}`, from, current)
   return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: replicas } } }
 }
 
@@ -40,7 +41,9 @@ export function scalePreview(action: ScaleAction, context: ServiceContext): Body
   const { replicas } = action
   return {
     title:
-      replicas === current ? `${name} is already scaled to ${current}` : `Scale ${name} from ${current} to ${replicas}?`,
+      replicas === current
+        ? `${name} is already scaled to ${current}`
+        : `Scale ${name} from ${current} to ${replicas}?`,
     intro: '',
     consequences:
       replicas === current
@@ -55,7 +58,10 @@ export function scalePreview(action: ScaleAction, context: ServiceContext): Body
   }
 }
 
-function describeScaleUp(added: number, { service, raw, nodes, services, clusterTasks }: ServiceContext): Consequence[] {
+function describeScaleUp(
+  added: number,
+  { service, raw, nodes, services, clusterTasks }: ServiceContext,
+): Consequence[] {
   const { constraints, needs } = specFacts(raw.Spec)
   const { nanoCpus, memoryBytes } = needs
   const reserved = [
@@ -75,7 +81,13 @@ function describeScaleUp(added: number, { service, raw, nodes, services, cluster
     const rules = constraints.length === 0 ? '' : ` (${formatList(constraints)})`
     const wanted = { ...service, constraints: [...constraints], needs }
     const forecast = Math.min(added, MAX_SIMULATED_TASKS)
-    const { placed, eligible, available, reasons } = estimateCapacity(wanted, forecast, nodes, services, clusterTasks)
+    const { placed, eligible, available, reasons } = estimateCapacity(
+      wanted,
+      forecast,
+      nodes,
+      services,
+      clusterTasks,
+    )
     if (eligible.length === 0) {
       return consequence(
         'bad',
@@ -101,7 +113,11 @@ function describeScaleUp(added: number, { service, raw, nodes, services, cluster
 /** Simulating more tasks would take longer without improving the estimate. */
 const MAX_SIMULATED_TASKS = 10_000
 
-function describeScaleDown(removed: number, replicas: number, { service, tasks, nodes }: ServiceContext): Consequence[] {
+function describeScaleDown(
+  removed: number,
+  replicas: number,
+  { service, tasks, nodes }: ServiceContext,
+): Consequence[] {
   const live = liveTasks(tasks)
   const ports = formatPublishedPorts(service.ports)
   const locations = formatList(
@@ -151,7 +167,11 @@ export const scale = defineAction<'service.scale'>({
           ? null
           : { kind: 'service.scale', service: before.Name, replicas: previous, from: replicas, stackFile }
       },
-      toRecordedAction: (before) => ({ ...action, service: before.Name, from: replicasOf(before) ?? replicas }),
+      toRecordedAction: (before) => ({
+        ...action,
+        service: before.Name,
+        from: replicasOf(before) ?? replicas,
+      }),
     })
   },
 })

@@ -27,7 +27,13 @@ export interface FieldValue {
 type Formatter = (value: unknown) => string
 
 const formatPlain: Formatter = (value) =>
-  typeof value === 'string' ? (value === '' ? '""' : value) : isRecord(value) ? stableStringify(value) : String(value)
+  typeof value === 'string'
+    ? value === ''
+      ? '""'
+      : value
+    : isRecord(value)
+      ? stableStringify(value)
+      : String(value)
 const formatCommand: Formatter = (value) => maskSecrets(shellLine(listOf(value).map(String)), MASKED_VALUE)
 const formatList: Formatter = (value) => listOf(value).map(formatPlain).join(', ')
 const formatImage: Formatter = (value) => textOf(value).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, '$1…')
@@ -142,7 +148,11 @@ export function serviceFields(spec: Json): Fields {
   for (const [path, name] of mapFields) {
     for (const [key, value] of Object.entries(recordOf(take(path)))) {
       if (key === 'com.docker.stack.namespace') continue
-      add(`${name}.${key}`, mayBeSecret(key, String(value)) ? MASKED_VALUE : formatPlain(value), stableStringify(value))
+      add(
+        `${name}.${key}`,
+        mayBeSecret(key, String(value)) ? MASKED_VALUE : formatPlain(value),
+        stableStringify(value),
+      )
     }
   }
   for (const each of listOf(take([...C, 'Env']))) {

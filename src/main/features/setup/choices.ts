@@ -75,7 +75,10 @@ function checkMachines({ machines, shared }: SetupChoices): void {
     if (duplicateIndex !== undefined) {
       const { kind } = machine.way
       const at = kind === 'local' ? 'way.socket' : kind === 'own' ? 'way.endpoint.host' : 'way.host'
-      throw invalid(`${nameOf(endpoint)} is already in the list as server ${duplicateIndex + 1}.`, `${field}.${at}`)
+      throw invalid(
+        `${nameOf(endpoint)} is already in the list as server ${duplicateIndex + 1}.`,
+        `${field}.${at}`,
+      )
     }
     indexByKey.set(key, index)
   }
@@ -98,7 +101,11 @@ export function endpointKey(endpoint: Endpoint): string {
 
 const nameOf = (endpoint: Endpoint): string => (endpoint.kind === 'ssh' ? endpoint.host : 'This computer')
 
-function assertJoinedNotRemoved(before: SetupChoices, after: SetupChoices, joinedMachines: ReadonlyMap<string, string>): void {
+function assertJoinedNotRemoved(
+  before: SetupChoices,
+  after: SetupChoices,
+  joinedMachines: ReadonlyMap<string, string>,
+): void {
   for (const { id } of before.machines) {
     const name = joinedMachines.get(id)
     if (name === undefined || after.machines.some((machine) => machine.id === id)) continue

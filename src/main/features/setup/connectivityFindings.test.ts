@@ -61,6 +61,8 @@ describe('connectivity findings', () => {
   })
 
   it('reports nothing until all probes have finished', () => {
-    expect(connectivityFindings(['a'], [reachProbe('a', 'b', 'data', { state: 'probing' })], nameOf).size).toBe(0)
+    expect(
+      connectivityFindings(['a'], [reachProbe('a', 'b', 'data', { state: 'probing' })], nameOf).size,
+    ).toBe(0)
   })
 })

@@ -28,7 +28,8 @@ const finishSetup = async (): Promise<string> => {
   expect((await runSetup(app, id)).setup.state).toBe('done')
   return id
 }
-const storedSecret = (id: string, machineId: string | null) => app.store.secrets.get(owners.setup(id, machineId))
+const storedSecret = (id: string, machineId: string | null) =>
+  app.store.secrets.get(owners.setup(id, machineId))
 
 /** Stores the node connections as the real implementation would. */
 async function saveLinks(user = 'ops'): Promise<void> {
@@ -57,7 +58,11 @@ it('restores the passwords on undo and keeps them until a new shared password is
   expect((await undoSetup(app, id)).setup).toMatchObject({ state: 'undone', secretsMissing: [] })
   expect([storedSecret(id, 'm1'), storedSecret(id, 'm2')]).toEqual(['correct horse', 'correct horse'])
   await app.setups.session(id).provideSecret(null, 0, 'battery staple')
-  expect([storedSecret(id, null), storedSecret(id, 'm1'), storedSecret(id, 'm2')]).toEqual(['battery staple', null, null])
+  expect([storedSecret(id, null), storedSecret(id, 'm1'), storedSecret(id, 'm2')]).toEqual([
+    'battery staple',
+    null,
+    null,
+  ])
 })
 
 it('does not restore a password if the node now uses a different login', async () => {

@@ -30,7 +30,10 @@ export function restoreCredentials(
     const endpoint = table.getNodeEndpoint(connectionId, nodeId)
     const savedHops = endpoint === null ? [] : hopsOf(endpoint)
     const setupHops = hopsOf(machineEndpoint(machine, choices.shared))
-    return savedHops.length === setupHops.length && setupHops.every((hop, at) => canReuseSecret(savedHops[at], hop))
+    return (
+      savedHops.length === setupHops.length &&
+      setupHops.every((hop, at) => canReuseSecret(savedHops[at], hop))
+    )
   }
   for (const machine of choices.machines) {
     const nodeId = context?.nodeIds[machine.id]

@@ -13,7 +13,14 @@ import {
   removeFolder,
   type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { caller, waitForRun, runSetup, findStep, undoSetup, type RunResult } from '../../../testing/setup/appFixture.ts'
+import {
+  caller,
+  waitForRun,
+  runSetup,
+  findStep,
+  undoSetup,
+  type RunResult,
+} from '../../../testing/setup/appFixture.ts'
 
 const nodes = ['node1', 'node2', 'node3', 'node4']
 const autolock = { options: swarmOptions.parse({ autolock: true }) }

@@ -123,7 +123,9 @@ function initCommands({ options }: RunSpec, { address }: MachineSpec): string[] 
       address,
       ...pools.flatMap((pool) => ['--default-addr-pool', pool]),
       ...(pools.length === 0 ? [] : ['--default-addr-pool-mask-length', String(options.subnetSize)]),
-      ...(options.dataPathPort === DEFAULT_DATA_PATH_PORT ? [] : ['--data-path-port', String(options.dataPathPort)]),
+      ...(options.dataPathPort === DEFAULT_DATA_PATH_PORT
+        ? []
+        : ['--data-path-port', String(options.dataPathPort)]),
     ]),
   ]
 }
@@ -146,10 +148,7 @@ function verifyCommands(spec: RunSpec): string[] {
   const { verifyImage } = spec
   if (verifyImage === null) return ['docker node ls']
   const name = testResourceName(spec)
-  const options = Object.entries(overlayOptions(spec)).flatMap(([key, value]) => [
-    '--opt',
-    `${key}=${value}`,
-  ])
+  const options = Object.entries(overlayOptions(spec)).flatMap(([key, value]) => ['--opt', `${key}=${value}`])
   return [
     'docker node ls',
     shellLine(['docker', 'network', 'create', '--driver', 'overlay', ...options, name]),

@@ -69,9 +69,11 @@ export function assertReady(input: ReadinessInput): void {
     // Servers from an earlier run were checked then, and the preflight step checks them again.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
     if (check === undefined && knownBefore) continue
-    if (check?.state !== 'done') throw notReadyError(`${name} has not been checked yet.`, 'checks', machine.id)
+    if (check?.state !== 'done')
+      throw notReadyError(`${name} has not been checked yet.`, 'checks', machine.id)
     const blocker = check.findings.find(
-      (finding) => isBlocking(machine.id, finding, input) && !(finding.about === 'swarm' && startedIds.has(machine.id)),
+      (finding) =>
+        isBlocking(machine.id, finding, input) && !(finding.about === 'swarm' && startedIds.has(machine.id)),
     )
     if (blocker !== undefined) throw notReadyError(`${name}: ${blocker.text}.`, 'checks', machine.id)
     if (check.facts === null) throw notReadyError(`${name} could not be inspected.`, 'checks', machine.id)

@@ -222,14 +222,15 @@ describe('recommendAddresses', () => {
     })
 
     it('uses public addresses if the nodes do, even if the new servers share a private network', () => {
-      expect(recommendWith(['65.108.1.1', '116.203.1.1'], joining, machine('b', '78.46.1.1', '10.0.0.6'))).toEqual([
-        '5.75.1.9',
-        '78.46.1.1',
-      ])
+      expect(
+        recommendWith(['65.108.1.1', '116.203.1.1'], joining, machine('b', '78.46.1.1', '10.0.0.6')),
+      ).toEqual(['5.75.1.9', '78.46.1.1'])
     })
 
     it('uses IPv6 if the nodes do', () => {
-      expect(recommendWith(['fd00:1:2:3::a'], machine('a', '10.0.0.5', 'fd00:1:2:3::b'))).toEqual(['fd00:1:2:3::b'])
+      expect(recommendWith(['fd00:1:2:3::a'], machine('a', '10.0.0.5', 'fd00:1:2:3::b'))).toEqual([
+        'fd00:1:2:3::b',
+      ])
     })
   })
 })

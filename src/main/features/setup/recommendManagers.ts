@@ -16,11 +16,14 @@ export function recommendManagers(
   candidates: readonly Candidate[],
   existing: number,
 ): Setup['recommendation'] {
-  const recommended = existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
+  const recommended =
+    existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
   // Blocked servers rank last. Among the rest, a hostname such as `manager1` shows the user's intent.
   const rank = ({ blocking, hostname }: Candidate): number =>
     (blocking > 0 ? 2 : 0) + (managerNamePattern.test(hostname) ? 0 : 1)
-  const chosen = candidates.toSorted((a, b) => rank(a) - rank(b) || compareCandidates(a, b)).slice(0, recommended.count)
+  const chosen = candidates
+    .toSorted((a, b) => rank(a) - rank(b) || compareCandidates(a, b))
+    .slice(0, recommended.count)
   return {
     managers: candidates.filter((each) => chosen.includes(each)).map(({ id }) => id),
     text: recommended.text,

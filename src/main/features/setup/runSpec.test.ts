@@ -12,7 +12,10 @@ const plan = (role: 'manager' | 'worker', advertise: string | null = null): Mach
 })
 
 /** Healthy servers that are not in a swarm and have passed all checks. */
-function createInput(choices: Partial<SetupChoices> = {}, overrides: Partial<RunSpecInput> = {}): RunSpecInput {
+function createInput(
+  choices: Partial<SetupChoices> = {},
+  overrides: Partial<RunSpecInput> = {},
+): RunSpecInput {
   const checks = ids.map((id, n) => ({
     machineId: id,
     state: 'done' as const,
@@ -45,7 +48,8 @@ function createInput(choices: Partial<SetupChoices> = {}, overrides: Partial<Run
   }
 }
 
-const commandsOf = (input: RunSpecInput): string[] => planSteps(buildRunSpec(input)).flatMap(({ commands }) => commands)
+const commandsOf = (input: RunSpecInput): string[] =>
+  planSteps(buildRunSpec(input)).flatMap(({ commands }) => commands)
 
 describe('the plan', () => {
   const textOf = (...input: Parameters<typeof planSteps>): string =>
@@ -140,7 +144,10 @@ describe('the plan', () => {
     type Addresses = MachineFacts['addresses']
     const eth0 = (own: Addresses, mtu: number): Addresses => own.map((each) => ({ ...each, mtu }))
     /** Returns the network's MTU option, or null if it uses Docker's default. */
-    const mtu = (addressesOf: (id: string, own: Addresses) => Addresses, overrides: Partial<RunSpecInput> = {}) => {
+    const mtu = (
+      addressesOf: (id: string, own: Addresses) => Addresses,
+      overrides: Partial<RunSpecInput> = {},
+    ) => {
       const input = createInput({}, overrides)
       const checks = input.checks.map((check) => ({
         ...check,
@@ -150,8 +157,12 @@ describe('the plan', () => {
         },
       }))
       const own = checks.filter(({ machineId }) => ids.includes(machineId))
-      const createCommand = commandsOf({ ...input, checks, localChecks: own }).find((line) => line.includes('network create'))
-      return /--opt com\.docker\.network\.driver\.mtu=(\d+) /.exec(createCommand ?? expect.fail())?.[1] ?? null
+      const createCommand = commandsOf({ ...input, checks, localChecks: own }).find((line) =>
+        line.includes('network create'),
+      )
+      return (
+        /--opt com\.docker\.network\.driver\.mtu=(\d+) /.exec(createCommand ?? expect.fail())?.[1] ?? null
+      )
     }
 
     it('uses the smallest MTU among the servers if it is below 1500', () => {
@@ -203,7 +214,12 @@ describe('a setup that is not ready', () => {
       'checks',
       'fra3: Docker does not run.',
     ],
-    ['could not inspect a server', createInput({}, { checks: check('fra3', { facts: null }) }), 'checks', 'fra3'],
+    [
+      'could not inspect a server',
+      createInput({}, { checks: check('fra3', { facts: null }) }),
+      'checks',
+      'fra3',
+    ],
     ['has no connectivity results', createInput({}, { reach: [] }), 'reach', 'not been tested'],
     [
       'advertises an unassigned address',
@@ -245,7 +261,10 @@ it('puts a joining server on the network of the existing nodes', () => {
     { address: '10.0.0.5', interface: 'eth1', mtu: 1500, defaultRoute: false },
   ]
   const machines = createInput().choices.machines.slice(0, 1)
-  const checks = createInput().checks.map((check) => ({ ...check, facts: healthyFacts('fra1', '', { addresses }) }))
+  const checks = createInput().checks.map((check) => ({
+    ...check,
+    facts: healthyFacts('fra1', '', { addresses }),
+  }))
   const joining = { kind: 'join', own: checks.slice(0, 1), checks, nodeAddresses: ['10.0.0.2'] } as const
   expect(buildRunSpec(createInput({ machines }, joining)).machines[0]?.address).toBe('10.0.0.5')
 })
@@ -265,7 +284,10 @@ describe('resuming', () => {
   describe('with some servers rechecked', () => {
     const before = buildRunSpec(createInput())
     /** Only the given servers have check results. Their default route uses the public address. */
-    const checkedAgain = (privateAddresses: Readonly<Record<string, string>>, overrides: Partial<SetupChoices> = {}) => {
+    const checkedAgain = (
+      privateAddresses: Readonly<Record<string, string>>,
+      overrides: Partial<SetupChoices> = {},
+    ) => {
       const checks = createInput().checks.flatMap((check) => {
         const address = privateAddresses[check.machineId]
         if (address === undefined) return []

@@ -118,7 +118,8 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
   const kept = previous?.first ?? null
   const joined =
     input.kind === 'join' && input.connectionId !== null ? { id: input.connectionId, added: false } : null
-  const first = kept !== null && startedIds.has(kept) ? kept : machines.find(({ role }) => role === 'manager')?.id
+  const first =
+    kept !== null && startedIds.has(kept) ? kept : machines.find(({ role }) => role === 'manager')?.id
   return {
     setupId: input.setupId,
     kind: input.kind,
@@ -158,7 +159,10 @@ export function recommendAddresses(
   machines: readonly Machine[],
   fixed: readonly string[] = [],
 ): ReadonlyMap<string, string> {
-  const input = selectIpFamily(withoutDuplicateAddresses(machines.filter(({ addresses }) => addresses.length > 0)), fixed)
+  const input = selectIpFamily(
+    withoutDuplicateAddresses(machines.filter(({ addresses }) => addresses.length > 0)),
+    fixed,
+  )
   const isShared = fixed.length > 0 ? () => true : createNetworkFilter(input)
   const proximity = createProximityScore(fixed)
   return new Map(

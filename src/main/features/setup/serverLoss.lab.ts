@@ -81,7 +81,8 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
   const injectFaultAtStep = (operation: Operation): void => {
     const scenario = armed
     if (scenario === null) return
-    if (!operation.steps.some(({ title, state }) => title.startsWith(scenario.step) && state === 'running')) return
+    if (!operation.steps.some(({ title, state }) => title.startsWith(scenario.step) && state === 'running'))
+      return
     armed = null
     injectFault(scenario)
   }
@@ -131,7 +132,10 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
         expect(first.error?.message, output).toContain(machine)
         expect(first.error?.hint, output).not.toBe('')
         const { operation: next } = await runSetup(swarmdeck, id)
-        expect([next.state, failedSteps(next)], `${output}\n\nthen\n${describeRun(next)}`).toEqual(['converged', []])
+        expect([next.state, failedSteps(next)], `${output}\n\nthen\n${describeRun(next)}`).toEqual([
+          'converged',
+          [],
+        ])
       }
 
       const format = '{{.Hostname}} {{.Status}} {{if .ManagerStatus}}manager{{end}}'

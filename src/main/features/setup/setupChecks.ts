@@ -82,7 +82,10 @@ export class SetupChecks {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
     if (swarmId === null || found === undefined) return check
-    const [cluster] = this.#deps.clusters.findOtherConnections(this.#state.document.connectionId ?? '', swarmId)
+    const [cluster] = this.#deps.clusters.findOtherConnections(
+      this.#state.document.connectionId ?? '',
+      swarmId,
+    )
     if (cluster === undefined) return check
     const role = check.facts?.swarm.manager === true ? 'manager' : 'worker'
     const named = {
@@ -97,7 +100,11 @@ export class SetupChecks {
   /** Lists servers whose password was never entered or whose login prompted for a secret. */
   #secretsMissing(): string[] {
     const prompted = this.checker.localChecks.filter(({ machineId }) => this.lacksSecret(machineId))
-    const notProvided = machinesWithoutSecret(this.#deps.secrets, this.#state.id, this.#state.document.choices)
+    const notProvided = machinesWithoutSecret(
+      this.#deps.secrets,
+      this.#state.id,
+      this.#state.document.choices,
+    )
     return [...new Set([...notProvided, ...prompted.map(({ machineId }) => machineId)])]
   }
 
@@ -136,6 +143,11 @@ export class SetupChecks {
     const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
     const memberHost = (nodeId: string, each: AbortSignal): Promise<Host> =>
       nodeLinks.host(connectionId, nodeId, each)
-    return readExistingSwarm(await clusters.engine(connectionId, signal), addedNodeIds, { memberHost, probes }, signal)
+    return readExistingSwarm(
+      await clusters.engine(connectionId, signal),
+      addedNodeIds,
+      { memberHost, probes },
+      signal,
+    )
   }
 }

@@ -103,7 +103,11 @@ export class SetupRunner implements MachineSetup {
     const roots = new Map(
       this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
-    const steps = buildAddSteps(this.#createRunState(spec, { gone: skippedIds, mayStopTasks }), repairs, roots)
+    const steps = buildAddSteps(
+      this.#createRunState(spec, { gone: skippedIds, mayStopTasks }),
+      repairs,
+      roots,
+    )
     const machines = spec.machines.map(({ name, address, role }) => ({ name, address, role }))
     const undo = { kind: 'swarm.removeMachines', setup: this.#state.id, machines } as const
     return {

@@ -40,7 +40,8 @@ export class SetupState {
   stateOf({ ended, operation }: SetupDocument): Setup['state'] {
     if (this.isRunning) return 'running'
     const { processId } = this.#deps
-    const isInOtherProcess = operation !== null && operation.program !== processId && !hasInstanceExited(operation, processId)
+    const isInOtherProcess =
+      operation !== null && operation.program !== processId && !hasInstanceExited(operation, processId)
     return ended === 'stopped' && isInOtherProcess ? 'running' : (ended ?? 'draft')
   }
 

@@ -22,7 +22,11 @@ export class Setups {
   readonly #sessions = new Map<string, SetupSession>()
 
   constructor(deps: Omit<SetupDeps, 'processId' | 'busyEndpoints'>) {
-    this.#deps = { ...deps, processId: createInstanceId(), busyEndpoints: (except) => this.#busyEndpoints(except) }
+    this.#deps = {
+      ...deps,
+      processId: createInstanceId(),
+      busyEndpoints: (except) => this.#busyEndpoints(except),
+    }
     // Earlier releases kept the passwords of finished setups.
     for (const document of deps.table.all()) deleteFinishedCredentials(deps, document)
   }
@@ -42,7 +46,10 @@ export class Setups {
     if (existing !== null) assertWritable(existing)
     // Start loading the cluster state, which provides the number of managers.
     if (existing !== null) clusters.get(existing.id)
-    const empty = emptyDocument(existing?.name ?? findUnusedName(clusters.all(), 'New swarm'), existing?.id ?? null)
+    const empty = emptyDocument(
+      existing?.name ?? findUnusedName(clusters.all(), 'New swarm'),
+      existing?.id ?? null,
+    )
     table.add(existing === null ? empty : await this.#withLoginOf(existing, empty))
     return this.session(empty.id).setup
   }

@@ -40,7 +40,10 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
     ]
     const original = { files, compose: ['compose.yml'], env: {}, profiles: [] }
     const swarmNodes = { nodes: ['node2', 'node3', 'node1'], managers: ['node1'] }
-    const { source } = await stacks.adapt({ source: original, stack, choices: {}, ...swarmNodes }, lab.context)
+    const { source } = await stacks.adapt(
+      { source: original, stack, choices: {}, ...swarmNodes },
+      lab.context,
+    )
     const { connectionId } = lab
     const request = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
     const plan = await stacks.plan(request, lab.context)

@@ -66,7 +66,11 @@ export async function applyObject(
   let existing = live
   if (existing === null) {
     try {
-      const response = await rawRequest(engine, { method: 'POST', path: `/${kind}s/create`, body, about }, signal)
+      const response = await rawRequest(
+        engine,
+        { method: 'POST', path: `/${kind}s/create`, body, about },
+        signal,
+      )
       const { ID, Id } = createResponse.parse(response)
       return ID ?? Id ?? ''
     } catch (error) {

@@ -5,7 +5,13 @@ import { withObjectIds, type ObjectIds } from '../../core/compose/convert/fileOb
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { canonicalizeSpec, diffFields, isOutOfSequence, serviceFields, type NetworkNames } from '../services/index.ts'
+import {
+  canonicalizeSpec,
+  diffFields,
+  isOutOfSequence,
+  serviceFields,
+  type NetworkNames,
+} from '../services/index.ts'
 import { engineRequest, getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
 import { getUpdateAuth } from '../registries/index.ts'
 import { formatList } from '../../core/actions/consequence.ts'
@@ -37,12 +43,20 @@ const serviceResponse = z.looseObject({
 const MAX_ATTEMPTS = 6
 
 /** Errors: `engine.conflict` if someone changed the service after the plan was created. */
-export function applyService(engine: Engine, options: ApplyServiceOptions, signal: AbortSignal): Promise<AppliedService> {
+export function applyService(
+  engine: Engine,
+  options: ApplyServiceOptions,
+  signal: AbortSignal,
+): Promise<AppliedService> {
   const { wanted } = options
   return wanted.live === null ? create(engine, options, signal) : update(engine, options, wanted.live, signal)
 }
 
-async function create(engine: Engine, options: ApplyServiceOptions, signal: AbortSignal): Promise<AppliedService> {
+async function create(
+  engine: Engine,
+  options: ApplyServiceOptions,
+  signal: AbortSignal,
+): Promise<AppliedService> {
   const { wanted, ids, registryAuth } = options
   const body = withObjectIds(wanted.spec, ids)
   try {
@@ -90,7 +104,8 @@ async function update(
       )
       return { id: planned.id, warnings: serviceResponse.safeParse(response).data?.Warnings ?? [] }
     } catch (error) {
-      if (!isOutOfSequence(error) || attempt === MAX_ATTEMPTS) throw toSwarmError(error, `service ${wanted.name}`)
+      if (!isOutOfSequence(error) || attempt === MAX_ATTEMPTS)
+        throw toSwarmError(error, `service ${wanted.name}`)
       const live = await readService(engine, planned.id, signal)
       const networks = await options.networks()
       const untouched = matchesSpec(planned, body, networks) && live.status.runs === planned.status.runs
@@ -110,10 +125,14 @@ export function assertUnchanged(planned: LiveService, live: LiveService, network
   if (fields.length === 0) return
   // Report only field names: this goes to the audit log, and a value such as a command may contain a password.
   const changes = fields.map(({ name }) => name)
-  throw new AppError('engine.conflict', `${live.name} changed since the plan was made: ${formatList(changes)}.`, {
-    hint: 'Create a new plan to see what the deploy would change now.',
-    details: { service: live.name, changes },
-  })
+  throw new AppError(
+    'engine.conflict',
+    `${live.name} changed since the plan was made: ${formatList(changes)}.`,
+    {
+      hint: 'Create a new plan to see what the deploy would change now.',
+      details: { service: live.name, changes },
+    },
+  )
 }
 
 const matchesSpec = (live: LiveService, body: Json, networks: NetworkNames): boolean =>
@@ -127,4 +146,5 @@ async function readService(engine: Engine, reference: string, signal: AbortSigna
 }
 
 /** Does not match port conflicts, which Docker reports as `is already in use by service …`. */
-export const isNameTaken = (error: unknown): boolean => /already exists|name conflicts/i.test(getDockerMessage(error))
+export const isNameTaken = (error: unknown): boolean =>
+  /already exists|name conflicts/i.test(getDockerMessage(error))

@@ -7,8 +7,10 @@ import type { LiveService } from './liveStack.ts'
 /** Names or ids of services. */
 export type AutoscaledServices = ReadonlySet<string>
 
-export const isAutoscaled = (scaled: AutoscaledServices, { id, name }: Pick<LiveService, 'id' | 'name'>): boolean =>
-  scaled.has(name) || scaled.has(id)
+export const isAutoscaled = (
+  scaled: AutoscaledServices,
+  { id, name }: Pick<LiveService, 'id' | 'name'>,
+): boolean => scaled.has(name) || scaled.has(id)
 
 export function withCurrentReplicas(
   requests: StackRequests,

@@ -3,7 +3,13 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
 import { stackRequests, type Json, type StackRequests } from '../../core/compose/stackRequests.ts'
-import { canonicalizeSpec, diffFields, serviceFields, type Fields, type FieldValue } from '../services/index.ts'
+import {
+  canonicalizeSpec,
+  diffFields,
+  serviceFields,
+  type Fields,
+  type FieldValue,
+} from '../services/index.ts'
 import { recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import { networkFields } from './planNetworks.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
@@ -27,7 +33,13 @@ export function compareRequests(left: StackRequests, right: StackRequests): Plan
     if (either === undefined) return []
     const { fields, count } = diffFields(before?.fields ?? new Map(), after?.fields ?? new Map(), undefined)
     const verb =
-      before === undefined ? 'create' : after === undefined ? 'remove' : fields.length > 0 ? 'update' : 'leave'
+      before === undefined
+        ? 'create'
+        : after === undefined
+          ? 'remove'
+          : fields.length > 0
+            ? 'update'
+            : 'leave'
     return [
       {
         kind: either.kind,
@@ -91,6 +103,9 @@ function objectFields(kind: 'secret' | 'config', body: Json): Fields {
   )
   const data = textOf(body['Data'])
   if (kind === 'config')
-    fields.set('content', { shown: formatPreciseBytes(Buffer.from(data, 'base64').length), compare: stableStringify(data) })
+    fields.set('content', {
+      shown: formatPreciseBytes(Buffer.from(data, 'base64').length),
+      compare: stableStringify(data),
+    })
   return fields
 }

@@ -72,9 +72,11 @@ function assertPlanIsCurrent({ plan, services, removed }: PendingPlan, live: Liv
     ...removed.map((each) => ({ name: each.name, live: each })),
   ]) {
     const current = live.services.find((each) => each.name === name)
-    if (planned !== null && current !== undefined && current.id === planned.id) assertUnchanged(planned, current, names)
+    if (planned !== null && current !== undefined && current.id === planned.id)
+      assertUnchanged(planned, current, names)
     else if (planned !== null || current !== undefined) {
-      const change = planned === null ? 'was created' : current === undefined ? 'was removed' : 'was recreated'
+      const change =
+        planned === null ? 'was created' : current === undefined ? 'was removed' : 'was recreated'
       throw new AppError('engine.conflict', `${name} ${change} since the plan was made.`, {
         hint: 'Create a new plan to see what the deploy would change now.',
         details: { service: name },

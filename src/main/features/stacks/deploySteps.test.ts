@@ -253,7 +253,13 @@ it('a failed job fails the deploy with its exit code, and shows while another se
   const deps = { logins: async () => null, nodeHost: async () => expect.fail('unexpected node request') }
   const plan = pendingPlan([wanted('job', null), wanted('web', null)])
   let last: StepStatus | undefined
-  for await (last of runDeploySteps(plan, { secrets: {}, configs: {} }, deps, tools, new AbortController().signal))
+  for await (last of runDeploySteps(
+    plan,
+    { secrets: {}, configs: {} },
+    deps,
+    tools,
+    new AbortController().signal,
+  ))
     if (/job: .*code 7.*web: /.test(last.detail))
       tasks[1] = { ID: 'w', ServiceID: 'id-web', Status: { State: 'complete' } }
   expect(last).toMatchObject({

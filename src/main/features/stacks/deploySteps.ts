@@ -81,7 +81,12 @@ export function runDeploySteps(
   }
   const fillVolumeStep = ({ node, ...fill }: NonNullable<PendingPlan['fills']>[number]): Step =>
     requests.step(`Copy files into ${fill.volume.name} on ${node.hostname}`, async (_, requestSignal) => {
-      await fillVolume(await (await nodeHost(node.id, requestSignal)).engine(requestSignal), fill, logins, requestSignal)
+      await fillVolume(
+        await (await nodeHost(node.id, requestSignal)).engine(requestSignal),
+        fill,
+        logins,
+        requestSignal,
+      )
       return ''
     })
   const applyServiceStep = (wanted: DesiredService): Step => {
@@ -137,11 +142,16 @@ export function runDeploySteps(
     now: () => (services.length === 0 ? null : describeProgress(services, results, waits)),
     done: () => {
       const state = worstState([...results.values()].map((result) => result.state))
-      const exitCode = [...results.values()].find((result) => result.state === 'failed' && result.exitCode)?.exitCode
+      const exitCode = [...results.values()].find(
+        (result) => result.state === 'failed' && result.exitCode,
+      )?.exitCode
       return {
         state,
         ...(exitCode !== undefined && { exitCode }),
-        detail: state === 'converged' ? describeSuccess(pendingPlan, services.length) : describeProgress(services, results, waits),
+        detail:
+          state === 'converged'
+            ? describeSuccess(pendingPlan, services.length)
+            : describeProgress(services, results, waits),
       }
     },
     describeState: () => requests.summarize(),
@@ -275,7 +285,9 @@ function describeProgress(
       ? []
       : [others.length === 0 ? first.join(': ') : `Waiting for ${formatList([...waits.keys()])}`]
   if (failures.length === 0) return [count, ...pending].join('. ')
-  return [formatList(failures, 3), ...(failures.length < services.length ? [count] : []), ...pending].join('. ')
+  return [formatList(failures, 3), ...(failures.length < services.length ? [count] : []), ...pending].join(
+    '. ',
+  )
 }
 
 function worstState(states: ReadonlyArray<StepStatus['state']>): StepStatus['state'] {

@@ -8,7 +8,12 @@ type Declared = keyof typeof sections
 const isDeclared = (kind: PlanFinding['kind']): kind is Declared => kind !== undefined && kind in sections
 
 /** Maps an object's Docker name back to its key in the Compose file. */
-export const findComposeKey = (file: ComposeFile, stack: string, kind: Declared, name: string): string | undefined =>
+export const findComposeKey = (
+  file: ComposeFile,
+  stack: string,
+  kind: Declared,
+  name: string,
+): string | undefined =>
   Object.entries(file[sections[kind]]).find(([key, each]) => engineName(stack, key, each) === name)?.[0]
 
 /** Returns null for other kinds of object, and for declarations that share a line (flow style). */

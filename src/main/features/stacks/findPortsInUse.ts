@@ -26,13 +26,14 @@ export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext
           .filter((each) => each.port === port.port && isConflict(each, port, own))
           .map(({ container, service }) => ({ hostname, container, service })),
       )
-      return [...Map.groupBy(conflicts, ({ container, service }) => service ?? container).values()].map((group) =>
-        finding(
-          port,
-          group.map(({ hostname }) => hostname),
-          group[0]?.service ?? null,
-          group[0]?.container ?? '',
-        ),
+      return [...Map.groupBy(conflicts, ({ container, service }) => service ?? container).values()].map(
+        (group) =>
+          finding(
+            port,
+            group.map(({ hostname }) => hostname),
+            group[0]?.service ?? null,
+            group[0]?.container ?? '',
+          ),
       )
     }),
   )

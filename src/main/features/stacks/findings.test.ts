@@ -4,10 +4,22 @@ import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import { findMissingExternals } from './makePlan.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import { findImageProblems, findIgnoredStartIntervals, findMeshProblems, findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
+import {
+  findImageProblems,
+  findIgnoredStartIntervals,
+  findMeshProblems,
+  findModeChanges,
+  findLongNames,
+  findSharedNames,
+} from './planChecks.ts'
 import { findOlderObjects } from './makePlan.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
-import { getAssignedPorts, findPortConflicts, publishedPorts, type PublishedPort } from '../services/portConflicts.ts'
+import {
+  getAssignedPorts,
+  findPortConflicts,
+  publishedPorts,
+  type PublishedPort,
+} from '../services/portConflicts.ts'
 import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './liveStack.ts'
 import type { PortHolder } from './inspectNodes.ts'
 import { planNetworks } from './planNetworks.ts'
@@ -62,7 +74,12 @@ describe('a rotated secret', () => {
   const plan = (now: string, after: string, secrets: LiveSwarm['secrets'] = []) => {
     const field = (name: string, existing: boolean) => {
       const use = 'pw, 0:0, 0444'
-      return { name: `secrets.${name}`, now: existing ? use : null, after: existing ? null : use, drift: true }
+      return {
+        name: `secrets.${name}`,
+        now: existing ? use : null,
+        after: existing ? null : use,
+        drift: true,
+      }
     }
     const fields = [field(after, false), field(now, true)]
     const change = { kind: 'service', verb: 'update', restarts: true, tasks: 1, fieldCount: 9 } as const
@@ -106,9 +123,13 @@ describe('ports', () => {
 
   it('conflict between ingress and host mode, but not if both use host mode', () => {
     expect(findPortConflicts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
-    expect(findPortConflicts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain('on its nodes')
+    expect(findPortConflicts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain(
+      'on its nodes',
+    )
     expect(findPortConflicts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
-    expect(findPortConflicts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual([])
+    expect(findPortConflicts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual(
+      [],
+    )
   })
 
   it('ignore the case of the protocol', () => {
@@ -356,7 +377,9 @@ describe('secrets and configs', () => {
       findings: [],
       wanted: [{ verb: 'leave' }],
     })
-    expect(planObjects('secret', requested, swarm, gone).findings).toMatchObject([{ code: 'plan.secretGone' }])
+    expect(planObjects('secret', requested, swarm, gone).findings).toMatchObject([
+      { code: 'plan.secretGone' },
+    ])
   })
 })
 

@@ -14,14 +14,18 @@ export function stacksHandlers(
   clusters: ClusterReader,
   files: StackFileHandlers,
 ): Omit<Handlers['stacks'], keyof StackPlanHandlers> {
-  const readServicesAndNetworks = async (connectionId: string, signal: AbortSignal): Promise<[Service[], Network[]]> => {
+  const readServicesAndNetworks = async (
+    connectionId: string,
+    signal: AbortSignal,
+  ): Promise<[Service[], Network[]]> => {
     const engine = await clusters.engine(connectionId, signal)
     const { feed } = clusters.get(connectionId)
     const [state, networks] = await Promise.all([feed.current(signal), listNetworks(engine, signal)])
     return [servicesByName(state), networks]
   }
   return {
-    list: async ({ connectionId }, { signal }) => listStacks(...(await readServicesAndNetworks(connectionId, signal))),
+    list: async ({ connectionId }, { signal }) =>
+      listStacks(...(await readServicesAndNetworks(connectionId, signal))),
     get: async ({ connectionId, stack }, { signal }) =>
       getStack(stack, ...(await readServicesAndNetworks(connectionId, signal))),
     export: async ({ connectionId, stack, service }, { signal }) =>

@@ -74,7 +74,11 @@ export function createStacksFeature(
   return {
     git,
     /** Null if the stack was removed, or was deployed meanwhile. */
-    news: async (connectionId: string, stack: string, signal: AbortSignal): Promise<StackBranchStatus | null> => {
+    news: async (
+      connectionId: string,
+      stack: string,
+      signal: AbortSignal,
+    ): Promise<StackBranchStatus | null> => {
       const { feed } = clusters.get(connectionId)
       const state = await feed.synced(signal)
       if (!isRunning(state, stack)) return null

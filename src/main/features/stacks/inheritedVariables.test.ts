@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
-import { withInheritedVariables, assertNoLostVariables, markInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
+import {
+  withInheritedVariables,
+  assertNoLostVariables,
+  markInheritedVariables,
+  type RevisionStores,
+} from './inheritedVariables.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 
 const createStores = (values: Readonly<Record<string, string>> | null) => ({
@@ -31,10 +36,12 @@ describe('files opened from a revision', () => {
   const withValues = createStores({ TAG: '2.14', DB_PASSWORD: 'hush' })
 
   it('inherit its variables', () => {
-    expect(loadStack(withInheritedVariables(source(), withValues).source).file?.services[0]?.image).toBe('web:2.14')
-    expect(loadStack(withInheritedVariables(source({ TAG: '3' }), withValues).source).file?.services[0]?.image).toBe(
-      'web:3',
+    expect(loadStack(withInheritedVariables(source(), withValues).source).file?.services[0]?.image).toBe(
+      'web:2.14',
     )
+    expect(
+      loadStack(withInheritedVariables(source({ TAG: '3' }), withValues).source).file?.services[0]?.image,
+    ).toBe('web:3')
     expect(withInheritedVariables(source(), withValues).source).not.toHaveProperty('variablesOf')
   })
 
@@ -44,16 +51,19 @@ describe('files opened from a revision', () => {
       files: [...source().files, { path: '.env', text: 'DB_PASSWORD=new', encoding: 'utf8' as const }],
     }
     expect(withInheritedVariables(withFile, withValues).source.env).toEqual({ TAG: '2.14' })
-    expect(withInheritedVariables({ ...source(), withoutVariables: ['DB_PASSWORD'] }, withValues).source.env).toEqual(
-      {
-        TAG: '2.14',
-      },
-    )
+    expect(
+      withInheritedVariables({ ...source(), withoutVariables: ['DB_PASSWORD'] }, withValues).source.env,
+    ).toEqual({
+      TAG: '2.14',
+    })
   })
 
   it('report the origin of each value and hide possible secrets', () => {
     const input = source({ TAG: '3' })
-    const { variables } = markInheritedVariables(loadStack(withInheritedVariables(input, withValues).source).check, input)
+    const { variables } = markInheritedVariables(
+      loadStack(withInheritedVariables(input, withValues).source).check,
+      input,
+    )
     expect(variables.map(({ name, from, value }) => [name, from, value])).toEqual([
       ['TAG', 'given', '3'],
       ['DB_PASSWORD', 'revision', null],

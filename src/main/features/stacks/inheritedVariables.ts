@@ -33,7 +33,9 @@ export function withInheritedVariables(
   const { document } = stored
   const [previousDotEnv, currentDotEnv] = [dotEnvOf(document.source), dotEnvOf(rest)]
   const names = document.variables.filter(
-    (name) => !withoutVariables.includes(name) && (!currentDotEnv.has(name) || currentDotEnv.get(name) === previousDotEnv.get(name)),
+    (name) =>
+      !withoutVariables.includes(name) &&
+      (!currentDotEnv.has(name) || currentDotEnv.get(name) === previousDotEnv.get(name)),
   )
   const storedValues = variables.get(stored.revision.id, document.variables)
   const inherited = Object.entries(storedValues ?? {}).filter(([name]) => names.includes(name))

@@ -42,7 +42,9 @@ const summarize = (history: Parameters<typeof findLiveRevisions>[0], now: LiveSw
   return {
     newest: newest?.revision.number ?? null,
     whole: lastComplete?.revision.number ?? null,
-    services: [...services].map(([name, { deployedBy, drift }]) => `${name} ${deployedBy.revision.number} ${drift.join()}`),
+    services: [...services].map(
+      ([name, { deployedBy, drift }]) => `${name} ${deployedBy.revision.number} ${drift.join()}`,
+    ),
   }
 }
 const first = deploy(1, { web: 'web:1', api: 'api:1' })

@@ -37,12 +37,15 @@ export function findLiveRevisions(
   for (const service of live.services) {
     const { name, spec, stack: owner } = service
     if (owner !== stack) continue
-    const countsAsDrift = (field: string): boolean => field !== 'replicas' || !isAutoscaled(scaledByLoad, service)
+    const countsAsDrift = (field: string): boolean =>
+      field !== 'replicas' || !isAutoscaled(scaledByLoad, service)
     const liveFields = serviceFields(canonicalizeSpec(spec, names))
     const [nearest] = candidates
       .flatMap((by) => {
         const deployed = by.document.digests[name]
-        return deployed === undefined ? [] : [{ by, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
+        return deployed === undefined
+          ? []
+          : [{ by, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
       })
       // The sort is stable, so the newer revision wins a tie.
       .toSorted((a, b) => a.drift.length - b.drift.length)
@@ -60,4 +63,6 @@ export function findLiveRevisions(
 }
 
 export const getDeployedDigests = ({ services }: LiveRevisions): FieldDigests =>
-  Object.fromEntries([...services].map(([name, { deployedBy }]) => [name, deployedBy.document.digests[name] ?? {}]))
+  Object.fromEntries(
+    [...services].map(([name, { deployedBy }]) => [name, deployedBy.document.digests[name] ?? {}]),
+  )

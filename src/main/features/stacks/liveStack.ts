@@ -7,7 +7,15 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../core/state/read/unlistedNetworks.ts'
 import { getPath, listOf as itemsOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployEffect.ts'
-import { flag, labelMap, list, parseList, parseRecord, stackOf, text } from '../../core/docker/fieldSchemas.ts'
+import {
+  flag,
+  labelMap,
+  list,
+  parseList,
+  parseRecord,
+  stackOf,
+  text,
+} from '../../core/docker/fieldSchemas.ts'
 
 export interface LiveService {
   readonly id: string

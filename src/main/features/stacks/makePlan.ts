@@ -97,12 +97,17 @@ export interface PlanDeps {
 }
 
 /** Errors: `compose.invalid` if the file cannot be converted to specs, or any Docker error. */
-export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: AbortSignal): Promise<PendingPlan> {
+export async function makePlan(
+  deps: PlanDeps,
+  options: PlanOptions,
+  signal: AbortSignal,
+): Promise<PendingPlan> {
   const { engine, state, logins, history } = deps
   const { stack, file, source, prune, resolveImage, connectionId, rollbackTarget } = options
   const asWritten = stackRequests(file, stack, engine.apiVersion)
   const live = await withStartingTasks(engine, await readLiveSwarm(engine, signal), stack, signal)
-  const pinnedImages = rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
+  const pinnedImages =
+    rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
   const scaled = withCurrentReplicas(withImages(asWritten, pinnedImages), live.services, deps.scaledByLoad)
   const passwords = checkSharePasswords(scaled.requests, source.env)
   const { requests } = passwords
@@ -113,7 +118,9 @@ export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: Abo
   const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
   const imageIn = (spec: unknown): string => textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
   const imagesToResolve = requests.services
-    .filter(({ name, spec }) => shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)))
+    .filter(({ name, spec }) =>
+      shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
+    )
     .map(({ spec }) => imageIn(spec))
   const [lookedUp, inspection] = await Promise.all([
     lookUpImages(engine, imagesToResolve, logins, signal),
@@ -157,12 +164,20 @@ export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: Abo
     nodeVolumes: inspection.volumes,
     nodes,
   })
-  const volumes = planVolumeFiles(mounted.items, wanted, { ...source, files: options.files }, nodes, inspection.volumes)
+  const volumes = planVolumeFiles(
+    mounted.items,
+    wanted,
+    { ...source, files: options.files },
+    nodes,
+    inspection.volumes,
+  )
   const remaining = live.services.filter(
     ({ name }) => !names.has(name) && !removed.some((each) => each.name === name),
   )
   const clashes = removed.filter((each) =>
-    findPortConflicts(ports, publishedPorts(each.name, each.spec)).some(({ message }) => message.includes(each.name)),
+    findPortConflicts(ports, publishedPorts(each.name, each.spec)).some(({ message }) =>
+      message.includes(each.name),
+    ),
   )
   const findings: PlanFinding[] = [
     ...findMissingExternals(requests, live),
@@ -175,7 +190,9 @@ export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: Abo
     ...findPortConflicts(ports, [
       ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
       ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
-      ...wanted.flatMap(({ name, spec, live: existing }) => getAssignedPorts(name, spec, existing?.endpointPorts)),
+      ...wanted.flatMap(({ name, spec, live: existing }) =>
+        getAssignedPorts(name, spec, existing?.endpointPorts),
+      ),
     ]),
     ...findPortCycles(wanted),
     ...findMeshProblems(ports, state),
@@ -194,7 +211,9 @@ export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: Abo
     ...findHiddenDatabaseMounts(wanted),
     ...findCronjobLabels(wanted, state),
     ...mounted.findings,
-    ...(rollbackTarget === undefined ? [] : findMovedTags(rollbackTarget, requests.services, services.digests)),
+    ...(rollbackTarget === undefined
+      ? []
+      : findMovedTags(rollbackTarget, requests.services, services.digests)),
     ...volumes.findings,
     ...findOlderObjects(services.items, live, stack),
     ...findDrift(standing),
@@ -208,7 +227,12 @@ export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: Abo
   ]
   const assessed = await assessData(
     specChanges(wanted, services.items).filter(mayAffectData),
-    { engine, nodes: state.nodes, lastLocation: deps.lastLocation, readVolumes: async () => inspection.volumes },
+    {
+      engine,
+      nodes: state.nodes,
+      lastLocation: deps.lastLocation,
+      readVolumes: async () => inspection.volumes,
+    },
     signal,
   )
   // The constraint belongs in the file: this deploy would remove one that was added to the running service.
@@ -283,7 +307,10 @@ async function withStartingTasks(
   if (lacking.length === 0) return live
   const filters = { service: lacking.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
   const about = `the tasks of ${stack}`
-  const tasks = parseList(await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal), about)
+  const tasks = parseList(
+    await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal),
+    about,
+  )
   const counts = new Map<string, number>()
   for (const task of tasks) {
     const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')

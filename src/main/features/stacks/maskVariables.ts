@@ -65,7 +65,10 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
 export function maskText(values: readonly string[], text: string): string {
   return values.reduce(
     (masked, value) =>
-      escapedForms(value).reduce((rest, each) => rest.replaceAll(toSearchPattern(each), () => MASKED_VALUE), masked),
+      escapedForms(value).reduce(
+        (rest, each) => rest.replaceAll(toSearchPattern(each), () => MASKED_VALUE),
+        masked,
+      ),
     text,
   )
 }

@@ -156,7 +156,10 @@ export function findIgnoredStartIntervals(
 ): PlanFinding[] {
   return services.flatMap(({ name, spec }) => {
     const check = getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
-    const [startInterval, interval] = [numberOf(getPath(check, 'StartInterval')), numberOf(getPath(check, 'Interval')) || 30e9]
+    const [startInterval, interval] = [
+      numberOf(getPath(check, 'StartInterval')),
+      numberOf(getPath(check, 'Interval')) || 30e9,
+    ]
     const old = findEligibleNodes(name, spec, nodes).filter(ignoresStartInterval)
     const [first] = old
     if (startInterval === 0 || startInterval >= interval || first === undefined) return []
@@ -252,7 +255,9 @@ export function findCronjobLabels(
   wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
   { services }: Pick<ClusterState, 'services'>,
 ): PlanFinding[] {
-  const jobs = wanted.filter(({ spec }) => isTrueLabel(textOf(getPath(spec, 'Labels', 'swarm.cronjob.enable'))))
+  const jobs = wanted.filter(({ spec }) =>
+    isTrueLabel(textOf(getPath(spec, 'Labels', 'swarm.cronjob.enable'))),
+  )
   const [first] = jobs
   if (first === undefined) return []
   const added = wanted.map(({ spec }) => ({

@@ -10,7 +10,11 @@ import { loadStackRequests, compareRequests } from './compareRevisions.ts'
 import { findStackDrift } from './stackDrift.ts'
 import { maskItems, findSecretValues, maskText } from './maskVariables.ts'
 import { readLiveSwarm } from './liveStack.ts'
-import { assertNoLostVariables, withInheritedVariables, markInheritedVariables } from './inheritedVariables.ts'
+import {
+  assertNoLostVariables,
+  withInheritedVariables,
+  markInheritedVariables,
+} from './inheritedVariables.ts'
 import { getRevision, planRevision, getRevisionSource } from './planRevision.ts'
 import { invalidFilesError, planSource, type PlanContext } from './planSource.ts'
 import type { BranchChanges } from './branchChanges.ts'
@@ -45,7 +49,13 @@ export type StackPlanHandlers = Pick<
   | 'revision'
 >
 
-export function stackPlanHandlers({ clusters, logins, stacks, branches, library }: PlanHandlerDeps): StackPlanHandlers {
+export function stackPlanHandlers({
+  clusters,
+  logins,
+  stacks,
+  branches,
+  library,
+}: PlanHandlerDeps): StackPlanHandlers {
   const swarmOf = async (connectionId: string, signal: AbortSignal): Promise<string> =>
     (await clusters.get(connectionId).feed.synced(signal)).info?.swarmId ?? ''
   const getPlanContext = async (connectionId: string, signal: AbortSignal): Promise<PlanContext> => ({
@@ -66,10 +76,19 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, library 
   }
   return {
     check: async ({ source }, { signal }) =>
-      markInheritedVariables(await checkInWorker(withInheritedVariables(source, stacks).source, signal), source),
+      markInheritedVariables(
+        await checkInWorker(withInheritedVariables(source, stacks).source, signal),
+        source,
+      ),
     plan: async (request, { signal }) => {
       const resolved = withInheritedVariables(request.source, stacks)
-      return (await planSource(await getPlanContext(request.connectionId, signal), { ...request, ...resolved }, signal)).plan
+      return (
+        await planSource(
+          await getPlanContext(request.connectionId, signal),
+          { ...request, ...resolved },
+          signal,
+        )
+      ).plan
     },
     planRevision: async (request, { signal }) =>
       (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).held.plan,
@@ -115,7 +134,10 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, library 
       const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
       if (history[0]?.document.source.git === undefined) return null
       const place = followedLocation(history, { stack })
-      const { commits } = await branches.compare({ ...getLastGitRevision(history, stack).git, ...place }, signal)
+      const { commits } = await branches.compare(
+        { ...getLastGitRevision(history, stack).git, ...place },
+        signal,
+      )
       return { place, commits: [...commits] }
     },
     newTemplate: async ({ connectionId, stack }, { signal }) => {

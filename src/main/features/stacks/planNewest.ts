@@ -112,7 +112,10 @@ export async function planNewest(
 ): Promise<PendingPlan> {
   const { stacks, state } = context
   const [last] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
-  const resolved = withInheritedVariables(await renameChangedObjects(context, request, request.source, signal), stacks)
+  const resolved = withInheritedVariables(
+    await renameChangedObjects(context, request, request.source, signal),
+    stacks,
+  )
   const createPlan = (prune: boolean): Promise<PendingPlan> =>
     planSource(
       context,

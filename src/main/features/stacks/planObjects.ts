@@ -40,7 +40,8 @@ export function planObjects(
     const existing = all.find((each) => each.name === name)
     const hasValue = lookups.given(name)
     const sizeProblem = hasValue ? checkSize(kind, name, body) : null
-    if (existing === undefined) return planNewObject(kind, name, body, hasValue ? sizeProblem : secretGone(name))
+    if (existing === undefined)
+      return planNewObject(kind, name, body, hasValue ? sizeProblem : secretGone(name))
     const newName = { kind, key: lookups.keyOf(kind, name), name: nextVersionName(name, names) }
     const data = hasValue ? textOf(body['Data']) : ''
     const isSame = kind === 'secret' && data !== '' ? lookups.isSame(existing.id, data) : null

@@ -48,12 +48,26 @@ export function planServices(
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
     // Ignore a lookup of the same image that was made for another service.
-    const found = shouldResolveImage(toDockerService(existing), requested, resolveImage) ? (lookedUp.get(image) ?? null) : null
+    const found = shouldResolveImage(toDockerService(existing), requested, resolveImage)
+      ? (lookedUp.get(image) ?? null)
+      : null
     const { body: spec } = serviceRequest(toDockerService(existing), requested, resolveImage, found)
-    const context = { networks: networkNames(live.networks), tasks, nodes: findEligibleNodes(name, spec, nodes).length }
+    const context = {
+      networks: networkNames(live.networks),
+      tasks,
+      nodes: findEligibleNodes(name, spec, nodes).length,
+    }
     const renews = hasNewerCredentials(existing, image, found, hasLogin)
     const resends = !isUnattended || (existing !== null && isFailedJob(existing, state))
-    const change = planService(name, withObjectIds(spec, ids), existing, deployed[name], context, renews, resends)
+    const change = planService(
+      name,
+      withObjectIds(spec, ids),
+      existing,
+      deployed[name],
+      context,
+      renews,
+      resends,
+    )
     const { changes } = change
     const wanted = {
       key,
@@ -99,7 +113,11 @@ export const toDockerService = (live: LiveService | null | undefined) =>
     ? null
     : { ID: live.id, Version: { Index: live.version }, Spec: live.spec }
 
-export function planOrphanedService({ id, name }: LiveService, prune: boolean, state: ClusterState): PlanItem {
+export function planOrphanedService(
+  { id, name }: LiveService,
+  prune: boolean,
+  state: ClusterState,
+): PlanItem {
   const tasks = [...state.tasks.values()].filter(
     ({ serviceId, phase }) => serviceId === id && (phase === 'running' || phase === 'starting'),
   ).length
@@ -213,7 +231,9 @@ function restartNote(after: Json, count: number): string {
   const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
   const delay = numberOf(getPath(policy, 'Delay'))
   const first =
-    textOf(getPath(policy, 'Order')) === 'start-first' ? 'the new one starts first' : 'the old one stops first'
+    textOf(getPath(policy, 'Order')) === 'start-first'
+      ? 'the new one starts first'
+      : 'the old one stops first'
   const pace =
     count === 1
       ? 'Its task restarts'

@@ -94,7 +94,9 @@ export async function planSource(
   const locate = (finding: PlanFinding): PlanFinding['place'] => {
     const { item, kind = 'service', place } = finding
     if (place !== null || item === null) return place
-    return kind === 'service' ? (services.get(item) ?? null) : findDeclaration(file, source, request.stack, finding)
+    return kind === 'service'
+      ? (services.get(item) ?? null)
+      : findDeclaration(file, source, request.stack, finding)
   }
   // Live specs contain variable values from earlier deploys, which must be masked too.
   const before = history.map(({ revision, document }) => ({

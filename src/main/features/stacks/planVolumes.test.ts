@@ -70,7 +70,15 @@ const volumeOn = (name: string, options: Record<string, string>, ...on: string[]
     ]),
   )
 const plan = (overrides: Partial<VolumePlanContext>) =>
-  planVolumes({ stack: 'shop', wanted: [], orphans: [], live: [], nodeVolumes: noVolumes, nodes, ...overrides })
+  planVolumes({
+    stack: 'shop',
+    wanted: [],
+    orphans: [],
+    live: [],
+    nodeVolumes: noVolumes,
+    nodes,
+    ...overrides,
+  })
 const local = { driver: 'local' }
 
 describe('a volume declared in the files', () => {
@@ -112,7 +120,9 @@ describe('a volume declared in the files', () => {
     const everywhere = { ...single, Mode: { Global: {} } }
     expect(plan({ wanted: [service(everywhere)], nodeVolumes: seen }).findings).toEqual([])
     const external = { ...spec('shop_data', {}), Mode: {} }
-    expect(plan({ wanted: [service(external)], nodeVolumes: seen }).findings).toMatchObject([{ code: 'plan.dataStays' }])
+    expect(plan({ wanted: [service(external)], nodeVolumes: seen }).findings).toMatchObject([
+      { code: 'plan.dataStays' },
+    ])
   })
 
   it('is kept on a node that already has it', () => {
@@ -123,7 +133,10 @@ describe('a volume declared in the files', () => {
   })
 
   it('causes a warning if a node has it with different options', () => {
-    const nfs = { DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/new' } }, Labels: stackLabels }
+    const nfs = {
+      DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/new' } },
+      Labels: stackLabels,
+    }
     const { items, findings } = plan({
       wanted: [service(spec('shop_media', nfs))],
       nodeVolumes: volumeOn('shop_media', { driver: 'local', type: 'nfs', device: ':/old' }, 'node10'),
@@ -138,9 +151,15 @@ describe('a volume declared in the files', () => {
 
   it('reports a different password without showing either value', () => {
     const cifs = (password: string) => ({ type: 'cifs', o: `username=web,password=${password}` })
-    const of = spec('shop_media', { DriverConfig: { Name: 'local', Options: cifs('hush2') }, Labels: stackLabels })
+    const of = spec('shop_media', {
+      DriverConfig: { Name: 'local', Options: cifs('hush2') },
+      Labels: stackLabels,
+    })
     const planned = (password: string) =>
-      plan({ wanted: [service(of)], nodeVolumes: volumeOn('shop_media', { ...local, ...cifs(password) }, 'node1') })
+      plan({
+        wanted: [service(of)],
+        nodeVolumes: volumeOn('shop_media', { ...local, ...cifs(password) }, 'node1'),
+      })
     expect(planned('hush1').findings[0]?.message).toContain('on node1 with different options (password)')
     expect(planned('hush1').items[0]?.volume?.nodes[0]).toMatchObject({ differs: ['password'] })
     expect(JSON.stringify(planned('hush1'))).not.toContain('hush')
@@ -193,15 +212,24 @@ describe('a volume that was removed from the files', () => {
   })
 
   it('is not listed if an unpruned service still mounts it', () => {
-    expect(plan({ live: [before], orphans: [before], nodeVolumes: seen })).toEqual({ items: [], findings: [] })
+    expect(plan({ live: [before], orphans: [before], nodeVolumes: seen })).toEqual({
+      items: [],
+      findings: [],
+    })
   })
 })
 
 describe('an external share that only some nodes know', () => {
   const nfs = { driver: 'local', type: 'nfs', o: 'addr=10.0.0.5', device: ':/media' }
   const findingsFor = (seen: VolumesByNode) =>
-    planVolumes({ stack: 'shop', wanted: [service(spec('media', {}))], orphans: [], live: [], nodeVolumes: seen, nodes })
-      .findings
+    planVolumes({
+      stack: 'shop',
+      wanted: [service(spec('media', {}))],
+      orphans: [],
+      live: [],
+      nodeVolumes: seen,
+      nodes,
+    }).findings
 
   it('is a warning that offers to create it on the other nodes', () => {
     const { driver, ...options } = nfs

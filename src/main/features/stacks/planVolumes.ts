@@ -108,7 +108,8 @@ function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: Volum
   const ranBefore = users.some(
     ({ live }) => live !== null && findDesiredVolumes([live]).some((each) => each.name === name),
   )
-  const isCreated = asked !== null && startsTasks && existing.length === 0 && (unread.length === 0 || !ranBefore)
+  const isCreated =
+    asked !== null && startsTasks && existing.length === 0 && (unread.length === 0 || !ranBefore)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
   const share = asked === null ? existing.find(isShare) : undefined
   const fields = isCreated
@@ -240,7 +241,9 @@ function findMissingShare(
 ): PlanFinding[] {
   const withoutShare = (state: VolumeLocation['state']): SwarmNode[] =>
     eligibleNodes.filter(({ hostname }) =>
-      locations.some((location) => location.hostname === hostname && location.state === state && !isShare(location)),
+      locations.some(
+        (location) => location.hostname === hostname && location.state === state && !isShare(location),
+      ),
     )
   const [absent, local, unread] = [withoutShare('absent'), withoutShare('there'), withoutShare('unread')]
   const known = [...absent, ...local]

@@ -12,7 +12,8 @@ const service = (name: string, port: number, before: number | null): DesiredServ
   key: name,
   name,
   spec: spec(name, port),
-  live: before === null ? null : parseLiveService({ ID: name, Version: { Index: 1 }, Spec: spec(name, before) }),
+  live:
+    before === null ? null : parseLiveService({ ID: name, Version: { Index: 1 }, Spec: spec(name, before) }),
   changes: true,
   image: 'nginx',
 })

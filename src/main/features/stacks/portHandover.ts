@@ -11,11 +11,15 @@ type ServiceUpdate = Pick<DesiredService, 'name' | 'spec' | 'live'>
 
 /** Maps each service to the services whose ports it takes over. */
 export function findPortOwners(services: readonly ServiceUpdate[]): ReadonlyMap<string, ReadonlySet<string>> {
-  const published = services.flatMap(({ name, live }) => (live === null ? [] : publishedPorts(name, live.spec)))
+  const published = services.flatMap(({ name, live }) =>
+    live === null ? [] : publishedPorts(name, live.spec),
+  )
   return new Map(
     services.map(({ name, spec }) => {
       const wanted = publishedPorts(name, spec)
-      const taken = published.filter((port) => port.service !== name && wanted.some((each) => portsConflict(each, port)))
+      const taken = published.filter(
+        (port) => port.service !== name && wanted.some((each) => portsConflict(each, port)),
+      )
       return [name, new Set(taken.map(({ service }) => service))]
     }),
   )
@@ -27,7 +31,9 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
   const groups: T[][] = []
   let remaining = [...services]
   while (remaining.length > 0) {
-    const free = remaining.filter((each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true))
+    const free = remaining.filter(
+      (each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true),
+    )
     // No order can resolve a cycle. The plan has already reported it.
     const group = free.length === 0 ? remaining : free
     groups.push(group)
@@ -55,7 +61,10 @@ export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[
 }
 
 /** Returns every service that must be updated first, directly or indirectly. */
-function findDependencies(name: string, owners: ReadonlyMap<string, ReadonlySet<string>>): ReadonlySet<string> {
+function findDependencies(
+  name: string,
+  owners: ReadonlyMap<string, ReadonlySet<string>>,
+): ReadonlySet<string> {
   const found = new Set(owners.get(name))
   // Iterating a Set also visits the items that are added during the loop.
   for (const each of found) for (const before of owners.get(each) ?? []) found.add(before)

@@ -41,7 +41,9 @@ export async function recordDeploy(
     secretFiles: [...pending.secretFiles],
     variables: Object.keys(source.env),
     plan,
-    digests: Object.fromEntries(Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }])),
+    digests: Object.fromEntries(
+      Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }]),
+    ),
     images: Object.fromEntries(pending.services.map(({ name, spec }) => [name, imageOf(spec)])),
     created: count('create'),
     updated: count('update', 'replace'),
@@ -59,7 +61,8 @@ export async function recordDeploy(
   const onLogin: DeployRecorder['onLogin'] = (id, login) => {
     fingerprints[id] = createFingerprint(login)
   }
-  const saveFingerprints = (revisionId: string) => (): Promise<void> => stacks.marks.save(revisionId, fingerprints)
+  const saveFingerprints = (revisionId: string) => (): Promise<void> =>
+    stacks.marks.save(revisionId, fingerprints)
   // Redeploying the same files without changes does not create a revision.
   const changes = document.created + document.updated + document.removed > 0
   const newest = history[0]

@@ -37,7 +37,11 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
     ],
     '/secrets': secrets.map((name) => stackObject(name)),
     '/configs': configs.map((name) => stackObject(name)),
-    '/networks': ['front', 'back'].map((name) => ({ Id: `id-${name}`, Name: `shop_${name}`, Labels: stackLabels })),
+    '/networks': ['front', 'back'].map((name) => ({
+      Id: `id-${name}`,
+      Name: `shop_${name}`,
+      Labels: stackLabels,
+    })),
     '/tasks': [],
   }
   let hasRemoved = false

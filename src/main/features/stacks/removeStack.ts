@@ -5,7 +5,13 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readLiveSwarm } from './liveStack.ts'
 import { planStackRemoval, type StackRemoval } from './removal.ts'
-import { waitForTasksStep, removeObjectsStep, removeNetworksStep, removeVolumesStep, type RemovalReport } from './removeSteps.ts'
+import {
+  waitForTasksStep,
+  removeObjectsStep,
+  removeNetworksStep,
+  removeVolumesStep,
+  type RemovalReport,
+} from './removeSteps.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'

@@ -90,7 +90,9 @@ export async function removeStackPreview(
               'bad',
               `${pluralize(removedVolumes.length, 'volume')} ${removedVolumes.length === 1 ? 'is' : 'are'} removed, including all data.`,
               formatList(
-                removedVolumes.map(({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`),
+                removedVolumes.map(
+                  ({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`,
+                ),
                 8,
               ),
             ),

@@ -52,7 +52,8 @@ async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
   const updates: StepStatus[] = []
   let error: unknown = null
   try {
-    for await (const each of runSteps([step], summary, tools, new AbortController().signal)) updates.push(each)
+    for await (const each of runSteps([step], summary, tools, new AbortController().signal))
+      updates.push(each)
   } catch (thrown) {
     error = thrown
   }

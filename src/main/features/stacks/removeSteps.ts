@@ -43,7 +43,10 @@ export function removeObjectsStep(
       const done = yield* retryRequest(tools, signal, (engine, requestSignal) => {
         inUse.clear()
         return forEachConcurrent(objects, 6, async ({ id, name }) => {
-          const error = await removeObject(engine, kind, id, name, requestSignal).then(() => null, rethrowUnlessInUse)
+          const error = await removeObject(engine, kind, id, name, requestSignal).then(
+            () => null,
+            rethrowUnlessInUse,
+          )
           if (error !== null) inUse.set(id, describeInUse(`${kind} ${name}`, id, usedByOthers, error))
         })
       })
@@ -56,13 +59,22 @@ export function removeObjectsStep(
 }
 
 /** Falls back to Docker's message if no service is known to use the object. */
-function describeInUse(label: string, id: string, usedByOthers: readonly ObjectInUse[], error: AppError): string {
+function describeInUse(
+  label: string,
+  id: string,
+  usedByOthers: readonly ObjectInUse[],
+  error: AppError,
+): string {
   const users = usedByOthers.find((each) => each.id === id)?.users ?? []
   if (users.length === 0) return `${label} (${error.message.replace(/\.$/, '')})`
   return `${label}, which ${formatList(users)} ${users.length === 1 ? 'uses' : 'use'}`
 }
 
-function outcomeOf(removed: readonly Removable[], remaining: readonly string[], report: RemovalReport): Outcome {
+function outcomeOf(
+  removed: readonly Removable[],
+  remaining: readonly string[],
+  report: RemovalReport,
+): Outcome {
   if (remaining.length === 0) {
     const names = removed.map(({ name }) => name)
     return { state: 'done', detail: formatList(names, 8) }
@@ -147,7 +159,9 @@ export function removeNetworksStep(
       }
       const releaseDeadline = Date.now() + NETWORK_RELEASE_TIMEOUT_MS
       while (removed.length > 0 && Date.now() < releaseDeadline) {
-        const seen = yield* retryRequest(tools, signal, (engine, requestSignal) => stillListed(engine, removed, requestSignal))
+        const seen = yield* retryRequest(tools, signal, (engine, requestSignal) =>
+          stillListed(engine, removed, requestSignal),
+        )
         if (seen === null) return { state: 'stopped' }
         if (!seen.value) break
         yield { detail: 'Waiting for Docker to release the networks' }
@@ -211,11 +225,16 @@ export function removeVolumesStep(
         title: titleOf(volume),
         take: async (stepSignal: AbortSignal) => {
           const manager = await tools.engine(stepSignal)
-          await assertNotMounted(manager, [volume.name], AbortSignal.any([stepSignal, AbortSignal.timeout(VOLUME_TIMEOUT_MS)]))
+          await assertNotMounted(
+            manager,
+            [volume.name],
+            AbortSignal.any([stepSignal, AbortSignal.timeout(VOLUME_TIMEOUT_MS)]),
+          )
           return removeVolume(volume, deps, report, stepSignal)
         },
       }))
-      const summarize = (done: number, all: number): string => `Removed ${done} of ${pluralize(all, 'volume')}`
+      const summarize = (done: number, all: number): string =>
+        `Removed ${done} of ${pluralize(all, 'volume')}`
       let last = ''
       for await (const { state, detail, progress, log } of runBatch(removals, summarize, tools, signal)) {
         yield { detail, progress, log }

@@ -347,7 +347,9 @@ describe('the database never holds', () => {
 
   it('a service’s values in a conflict error, which goes to the audit log', () => {
     const [seen, now] = ['hush', 'quiet'].map((password) =>
-      parseLiveService(live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } })),
+      parseLiveService(
+        live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } }),
+      ),
     )
     if (seen === undefined || now === undefined) throw new Error('expected two services')
     expect(() => assertUnchanged(seen, now, new Map())).toThrow(

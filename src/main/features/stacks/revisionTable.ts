@@ -77,8 +77,16 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
     const { program, ...stored } = storedDocument.parse(JSON.parse(text))
     const { created, updated, removed, source } = stored
     const isInterrupted =
-      rest.outcome === 'running' && (program === '' || hasInstanceExited({ program, at: rest.at }, currentProcess, isAlive))
-    const revision = { ...rest, ...(isInterrupted ? interrupted : {}), created, updated, removed, git: source.git }
+      rest.outcome === 'running' &&
+      (program === '' || hasInstanceExited({ program, at: rest.at }, currentProcess, isAlive))
+    const revision = {
+      ...rest,
+      ...(isInterrupted ? interrupted : {}),
+      created,
+      updated,
+      removed,
+      git: source.git,
+    }
     return { revision: stackRevision.parse(revision), document: stored }
   }
   /** Returns the IDs of the deleted revisions. */

@@ -10,7 +10,11 @@ import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 function createStores() {
   const database = openMemoryDatabase()
   const secrets = new Secrets(database, keychain, () => {})
-  return { revisions: revisionTable(database), variables: createVariableStore(secrets), marks: createFingerprintStore(secrets) }
+  return {
+    revisions: revisionTable(database),
+    variables: createVariableStore(secrets),
+    marks: createFingerprintStore(secrets),
+  }
 }
 const source = {
   files: [{ path: 'a.yml', text: '', encoding: 'utf8' as const }],
@@ -41,7 +45,9 @@ test('imports only revisions that are newer than the host’s last deploy', asyn
   const stacks = createStores()
   const { document } = exportedRevision(0, 2000)
   const local = stacks.revisions.add('swarm', { stack: 'shop', who: 'a rule', via: 'rest', document })
-  expect(await importRevisions(stacks, 'swarm', [exportedRevision(7, 2001), exportedRevision(8, 2999)])).toBe(1)
+  expect(await importRevisions(stacks, 'swarm', [exportedRevision(7, 2001), exportedRevision(8, 2999)])).toBe(
+    1,
+  )
   expect(stacks.revisions.list('swarm', 'shop').map(({ revision: { id, number } }) => [id, number])).toEqual([
     ['r8', 2],
     [local.id, 1],

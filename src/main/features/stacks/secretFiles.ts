@@ -38,7 +38,8 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
   // An unreferenced file may just hold a version number, so the variable's name decides in that case.
   // A multiline value is always treated as a private key.
   const isSecret = (name: string, value: string): boolean =>
-    value !== '' && (value.includes('\n') || secrets.has(value) || (unreferenced.has(value) && mayBeSecret(name)))
+    value !== '' &&
+    (value.includes('\n') || secrets.has(value) || (unreferenced.has(value) && mayBeSecret(name)))
   const files = source.files
     .filter(isStored)
     .map((each) => (each === dotEnv ? redactDotEnv(each, dotEnvOf(source), isSecret) : each))

@@ -10,7 +10,13 @@ export const createFingerprint = (data: string, salt = randomBytes(16).toString(
   `${salt}.${createHmac('sha256', salt).update(data).digest('base64url')}`
 
 /** Returns null if the ID has no fingerprint. */
-export function matchesFingerprint(fingerprints: SecretFingerprints, id: string, data: string): boolean | null {
+export function matchesFingerprint(
+  fingerprints: SecretFingerprints,
+  id: string,
+  data: string,
+): boolean | null {
   const fingerprint = fingerprints[id]
-  return fingerprint === undefined ? null : createFingerprint(data, fingerprint.slice(0, fingerprint.indexOf('.'))) === fingerprint
+  return fingerprint === undefined
+    ? null
+    : createFingerprint(data, fingerprint.slice(0, fingerprint.indexOf('.'))) === fingerprint
 }

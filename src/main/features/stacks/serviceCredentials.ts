@@ -13,7 +13,11 @@ import type { LookedUpImage } from './lookUpImages.ts'
  * @param image the image that will be deployed
  * @param found null if the image was not looked up
  */
-export function keepsCredentials(live: LiveService | null, image: string, found: ResolvedImage | null): boolean {
+export function keepsCredentials(
+  live: LiveService | null,
+  image: string,
+  found: ResolvedImage | null,
+): boolean {
   if (found?.isLoginRefused === true) return true
   if (live === null) return false
   const wasAccepted = found !== null && found.warning === null
@@ -23,8 +27,10 @@ export function keepsCredentials(live: LiveService | null, image: string, found:
 }
 
 /** Selects the spec whose credentials a service reuses if none are sent. */
-export const getCredentialSource = ({ spec, imageBefore = '' }: LiveService, image: string): RegistryAuthSource =>
-  getRegistryAuthSource(image, imageOf(spec), imageBefore)
+export const getCredentialSource = (
+  { spec, imageBefore = '' }: LiveService,
+  image: string,
+): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), imageBefore)
 
 /**
  * Whether a service needs an update only to renew its credentials, so that nodes can still pull its image after

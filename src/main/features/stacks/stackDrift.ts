@@ -27,8 +27,11 @@ export function findStackDrift(
     if (found === undefined || found.drift.length === 0) return []
     const deployed = found.deployedBy.document.digests[service.name] ?? {}
     const liveFields = serviceFields(canonicalizeSpec(service.spec, names))
-    const spec = sources.get(found.deployedBy)?.asked?.services.find(({ name }) => name === service.name)?.spec
-    const deployedFields: Fields = spec === undefined ? new Map() : serviceFields(canonicalizeSpec(spec, names))
+    const spec = sources
+      .get(found.deployedBy)
+      ?.asked?.services.find(({ name }) => name === service.name)?.spec
+    const deployedFields: Fields =
+      spec === undefined ? new Map() : serviceFields(canonicalizeSpec(spec, names))
     const digests = digestsOf(deployedFields)
     const fields = found.drift.map((name) => ({
       name,

@@ -66,7 +66,8 @@ export async function prepareStackFileChange(
     return await prepareChange(context, specs)
   } catch (error) {
     if (error instanceof AppError && error.code === 'stack.fileUnchanged') return error
-    if (error instanceof RangeError) return fileUnchangedError('The file’s YAML aliases expand to too much data.')
+    if (error instanceof RangeError)
+      return fileUnchangedError('The file’s YAML aliases expand to too much data.')
     throw error
   }
 }
@@ -118,7 +119,9 @@ export async function saveChangedFile(
   [before, after]: readonly [RawSpec, RawSpec],
 ): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
   const { document, revision } = from
-  const [previous, next] = [before, after].map((spec) => digestsOf(serviceFields(canonicalizeSpec(spec, networks))))
+  const [previous, next] = [before, after].map((spec) =>
+    digestsOf(serviceFields(canonicalizeSpec(spec, networks))),
+  )
   const own = new Map(Object.entries(document.digests[after.Name] ?? {}))
   // Update only the changed fields, so that earlier manual changes still count as drift.
   for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
@@ -165,7 +168,10 @@ export function applyChangeToFile(
     ([key, value]) => value !== known.get(key) && mayBeSecret(key, value),
   )
   if (secret !== undefined)
-    throw fileUnchangedError(`${secret[0]} may be a password, so it is not written to the file.`, variableHint)
+    throw fileUnchangedError(
+      `${secret[0]} may be a password, so it is not written to the file.`,
+      variableHint,
+    )
   const written = [before, after].map((Spec) => {
     const services = [liveService.parse({ ID: before.Name, Spec })]
     return new YamlFile('', exportStack({ ...live, services }).source.files[0]?.text ?? '').root
@@ -183,11 +189,16 @@ export function applyChangeToFile(
     applyMapDiff(file, service, getOnlyService(previous), getOnlyService(next))
     for (const section of ['networks', 'volumes', 'secrets', 'configs']) {
       for (const { key, value } of mapIn(next, section)?.items ?? []) {
-        if (hasKey(mapIn(previous, section), keyOf(key)) || hasKey(mapIn(file.root, section), keyOf(key))) continue
+        if (hasKey(mapIn(previous, section), keyOf(key)) || hasKey(mapIn(file.root, section), keyOf(key)))
+          continue
         setKey(ensureMap(file.root, section), keyOf(key), isNode(value) ? value : new Scalar(null))
       }
     }
-    const change = { path, now: text, after: restoreSpacing(text, new YamlFile(path, text).text(), file.text()) }
+    const change = {
+      path,
+      now: text,
+      after: restoreSpacing(text, new YamlFile(path, text).text(), file.text()),
+    }
     const env = { ...source.env, ...sharePasswords(live.stack ?? '', after, change) }
     assertExactChange({ ...source, env }, change, live, [before, after])
     return { ...change, env }
@@ -245,10 +256,19 @@ function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAM
     const existing = inlineValue(file, own, key)
     const areMaps = (isMap(before) || before === undefined) && (isMap(after) || after === undefined)
     if (areMaps && isMap(existing)) {
-      applyMapDiff(file, existing, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
+      applyMapDiff(
+        file,
+        existing,
+        isMap(before) ? before : new YAMLMap(),
+        isMap(after) ? after : new YAMLMap(),
+      )
       if (existing.items.length === 0) dropKey(own, key)
     } else if (areMaps && isSeq(existing)) {
-      applyPairDiff(existing.items, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
+      applyPairDiff(
+        existing.items,
+        isMap(before) ? before : new YAMLMap(),
+        isMap(after) ? after : new YAMLMap(),
+      )
     } else if (isSeq(existing) && isSeq(before) && isSeq(after) && !orderedListKeys.has(key)) {
       applyListDiff(existing.items, before.items, after.items, key === 'volumes' ? isSameTarget : isSame)
     } else {
@@ -310,7 +330,8 @@ function applyListDiff(
 /** Never overwrite a variable reference: the variable may be a password, or be used in several places. */
 function assertNoVariable(key: string, node: unknown): void {
   const [, name = ''] = /(?<!\$)(?:\$\$)*\$\{?([A-Za-z_]\w*)/.exec(JSON.stringify(plainOf(node)) ?? '') ?? []
-  if (name !== '') throw fileUnchangedError(`In the file, ${key} comes from the variable ${name}.`, variableHint)
+  if (name !== '')
+    throw fileUnchangedError(`In the file, ${key} comes from the variable ${name}.`, variableHint)
 }
 
 /** Checks that the edited files produce the requested change and no other. */
@@ -345,14 +366,19 @@ function assertExactChange(
   })
   const [before, after] = specs.map(fieldsOf)
   const { Name: name } = specs[0]
-  const wanted = diffFields(before ?? new Map(), after ?? new Map(), undefined).fields.map((each) => each.name)
-  const missing = wanted.filter((each) => updated?.get(name)?.get(each)?.compare !== after?.get(each)?.compare)
+  const wanted = diffFields(before ?? new Map(), after ?? new Map(), undefined).fields.map(
+    (each) => each.name,
+  )
+  const missing = wanted.filter(
+    (each) => updated?.get(name)?.get(each)?.compare !== after?.get(each)?.compare,
+  )
   const others = [...(now ?? [])].flatMap(([service, fields]) =>
     diffFields(fields, updated?.get(service) ?? new Map(), undefined)
       .fields.filter((each) => service !== name || !wanted.includes(each.name))
       .map((each) => each.name),
   )
-  if (missing.length > 0) throw fileUnchangedError(`${formatList(missing)} cannot be changed in the file automatically.`)
+  if (missing.length > 0)
+    throw fileUnchangedError(`${formatList(missing)} cannot be changed in the file automatically.`)
   if (others.length > 0) throw fileUnchangedError(`The change would also alter ${formatList(others)}.`)
 }
 

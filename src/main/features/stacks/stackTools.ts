@@ -49,8 +49,7 @@ const stringMap = z.record(z.string(), z.string())
 
 export const createVariableStore = (secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>): VariableStore => ({
   save: async (revisionId, env) => {
-    if (Object.keys(env).length > 0)
-      await secrets.save(owners.revision(revisionId), 0, JSON.stringify(env))
+    if (Object.keys(env).length > 0) await secrets.save(owners.revision(revisionId), 0, JSON.stringify(env))
   },
   forget: (revisionId) => secrets.forgetAll(owners.revision(revisionId)),
   get: (revisionId, names) => {
@@ -78,5 +77,8 @@ export function createFingerprintStore(secrets: Pick<Secrets, 'save' | 'get'>): 
 }
 
 /** Newer revisions take precedence, because a service's credentials can change. A secret's value cannot. */
-export const collectFingerprints = (history: readonly StoredRevision[], marks: FingerprintStore): SecretFingerprints =>
+export const collectFingerprints = (
+  history: readonly StoredRevision[],
+  marks: FingerprintStore,
+): SecretFingerprints =>
   Object.fromEntries(history.toReversed().flatMap(({ revision }) => Object.entries(marks.get(revision.id))))

@@ -374,7 +374,9 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
 
   it('removes a stack with its volumes', async () => {
     expect((await deploy(stackFile())).state).toBe('converged')
-    const volumeNodes = [1, 2, 3].filter((node) => dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'))
+    const volumeNodes = [1, 2, 3].filter((node) =>
+      dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'),
+    )
     expect(volumeNodes).not.toEqual([])
     const volumes = volumeNodes.map((node) => ({
       node: dockerOn(node, 'info', '--format', '{{.Swarm.NodeID}}'),
@@ -400,7 +402,10 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     docker('service', 'create', '--detach', ...other, 'registry.lab:5000/chatty:1.0')
     try {
       const done = await lab.runToEnd({ kind: 'stack.remove', stack, volumes: [] })
-      expect(done, formatOperation(done)).toMatchObject({ state: 'failed', error: { code: 'engine.conflict' } })
+      expect(done, formatOperation(done)).toMatchObject({
+        state: 'failed',
+        error: { code: 'engine.conflict' },
+      })
       expect(done.error?.message).toMatch(/labst_key.*labother.*labst_front.*labother/)
       expect([names('service', 'ls'), names('config', 'ls')]).toEqual([[], []])
       expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([['labst_key'], ['labst_front']])

@@ -20,38 +20,41 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     await lab.close()
   })
 
-  it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))('%s', async (_, { id, fields }) => {
-    await removeStack(stack)
-    const { connectionId, context } = lab
-    const values = fields.map(({ name, of, value }) => [
-      name,
-      of === 'port' ? '18096' : value || 'a@example.com',
-    ])
-    const answers = { node: 'node1', domain: '', port: 18_095, values: Object.fromEntries(values) }
-    const source = await lab.app.handlers.templates.files(
-      { connectionId, catalogue: '', id, stack, answers },
-      context,
-    )
-    const files = source.files.map((each) => ({
-      ...each,
-      text: each.text.replaceAll(/^( +image:) .*$/gm, `$1 ${image}`),
-    }))
-    const plan = await lab.app.handlers.stacks.plan(
-      { connectionId, stack, prune: false, resolveImage: 'always', source: { ...source, files } },
-      context,
-    )
-    expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-    const started = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
-    const wanted = plan.items.filter(({ kind }) => kind === 'service').map(({ name }) => name)
-    expect(wanted).not.toEqual([])
-    // Only check that Docker accepts the services, because the substitute images behave differently.
-    await eventually(async () => {
-      const now = await lab.get(started)
-      const existing = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
-      expect(existing.toSorted(), formatOperation(now)).toEqual(wanted.toSorted())
-    })
-    await lab.stop(started)
-  })
+  it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
+    '%s',
+    async (_, { id, fields }) => {
+      await removeStack(stack)
+      const { connectionId, context } = lab
+      const values = fields.map(({ name, of, value }) => [
+        name,
+        of === 'port' ? '18096' : value || 'a@example.com',
+      ])
+      const answers = { node: 'node1', domain: '', port: 18_095, values: Object.fromEntries(values) }
+      const source = await lab.app.handlers.templates.files(
+        { connectionId, catalogue: '', id, stack, answers },
+        context,
+      )
+      const files = source.files.map((each) => ({
+        ...each,
+        text: each.text.replaceAll(/^( +image:) .*$/gm, `$1 ${image}`),
+      }))
+      const plan = await lab.app.handlers.stacks.plan(
+        { connectionId, stack, prune: false, resolveImage: 'always', source: { ...source, files } },
+        context,
+      )
+      expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+      const started = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
+      const wanted = plan.items.filter(({ kind }) => kind === 'service').map(({ name }) => name)
+      expect(wanted).not.toEqual([])
+      // Only check that Docker accepts the services, because the substitute images behave differently.
+      await eventually(async () => {
+        const now = await lab.get(started)
+        const existing = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
+        expect(existing.toSorted(), formatOperation(now)).toEqual(wanted.toSorted())
+      })
+      await lab.stop(started)
+    },
+  )
 
   // This image serves / on port 80. Audiobookshelf's check needs /healthcheck, and Uptime Kuma's page is on port 3001.
   it.each([

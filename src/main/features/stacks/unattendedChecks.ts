@@ -17,7 +17,12 @@ const LOOKUP_HINT =
   'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
 
 /** `stack.blocked`, with the reason in `details.reason`. */
-export const heldBackError = (stack: string, reason: HoldReason, explanation: string, hint = REVIEW_HINT): AppError =>
+export const heldBackError = (
+  stack: string,
+  reason: HoldReason,
+  explanation: string,
+  hint = REVIEW_HINT,
+): AppError =>
   new AppError('stack.blocked', `The newest commit of ${stack} is held back: ${explanation}`, {
     hint,
     details: { reason },

@@ -39,7 +39,13 @@ const file = (path: string) => ({ path, text: 'a', encoding: 'utf8' as const })
 const files = [file('site/css/a.css'), file('sites.txt')]
 
 test('copies a folder’s files into its new volume on the service’s node', () => {
-  const { items, findings, fills } = planVolumeFiles([item('create')], [web], { files, compose: [] }, nodes, seen)
+  const { items, findings, fills } = planVolumeFiles(
+    [item('create')],
+    [web],
+    { files, compose: [] },
+    nodes,
+    seen,
+  )
   expect(fills).toMatchObject([
     {
       node: { hostname: 'node2' },

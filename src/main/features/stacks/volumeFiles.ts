@@ -28,7 +28,8 @@ export function planVolumeFiles(
   nodeVolumes: VolumesByNode,
 ): VolumeFilesPlan {
   const planned = items.map((item) => {
-    const users = item.verb === 'create' ? wanted.flatMap((service) => findFolderMount(service, item.name) ?? []) : []
+    const users =
+      item.verb === 'create' ? wanted.flatMap((service) => findFolderMount(service, item.name) ?? []) : []
     const [use] = users
     if (use === undefined) return { item, findings: [], fills: [] }
     const { folder, fitting: _, ...filling } = use

@@ -6,7 +6,14 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { describeFileChanges, downScript, parseRemovedPaths, parseKeptPaths, unpackScript, upScript } from './composeScript.ts'
+import {
+  describeFileChanges,
+  downScript,
+  parseRemovedPaths,
+  parseKeptPaths,
+  unpackScript,
+  upScript,
+} from './composeScript.ts'
 import type { ComposeCli } from './findCompose.ts'
 import { mountsFile, createProjectBundle, keepListFile } from './projectBundle.ts'
 
@@ -290,7 +297,9 @@ describe('Compose scripts', () => {
   const up = async (services: string): Promise<string> => {
     const files = [{ path: 'c.yml', text: `services: { web: ${services} }`, encoding: 'utf8' as const }]
     const source = { files, compose: ['c.yml'], env: {}, profiles: [] }
-    return runScript(upScript(await compose(), 'shop', await createProjectBundle(source, undefined, signal), false))
+    return runScript(
+      upScript(await compose(), 'shop', await createProjectBundle(source, undefined, signal), false),
+    )
   }
 
   it('passes --build only if a build source is available', async () => {

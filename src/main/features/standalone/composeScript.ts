@@ -80,7 +80,12 @@ export function describeFileChanges(kept: readonly string[], removed: readonly s
 const setupLines = (cli: ComposeCli, project: string): string[] => [cli.preamble, projectFolderLine(project)]
 
 /** @param withCredentials the script then expects a Docker config with registry credentials on stdin */
-export function upScript(cli: ComposeCli, name: string, project: ProjectBundle, withCredentials: boolean): string {
+export function upScript(
+  cli: ComposeCli,
+  name: string,
+  project: ProjectBundle,
+  withCredentials: boolean,
+): string {
   const variables = {
     ...project.env,
     ...(project.profiles.length > 0 ? { COMPOSE_PROFILES: project.profiles.join(',') } : {}),

@@ -75,7 +75,9 @@ describe('a project', () => {
       await expect(createProjectBundle(source(path), undefined, signal), path).rejects.toMatchObject({
         code: 'input.invalid',
       })
-    await expect(createProjectBundle(source('c.yml', { 'A;rm': 'x' }), undefined, signal)).rejects.toMatchObject({
+    await expect(
+      createProjectBundle(source('c.yml', { 'A;rm': 'x' }), undefined, signal),
+    ).rejects.toMatchObject({
       code: 'input.invalid',
     })
     await expect(

@@ -17,8 +17,7 @@ export interface ComposeCli {
 }
 
 /** Compose v1 reached end of life in 2023. It needs the files to take a project down and rejects newer keys. */
-export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean =>
-  version.startsWith('1.')
+export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean => version.startsWith('1.')
 
 /**
  * Finds Compose on the host, and compares daemon ids to verify that it uses the connected Docker daemon.

@@ -50,7 +50,12 @@ const yaml = (tag: string): string => `services:
 it('keeps a password in the host’s .env, and lists removed files and unset variables', async () => {
   const host = fakeHost({ run: (script, _, { input }) => ({ stdout: run(script, input) }) })
   const inspect = async (upload: ProjectBundle) =>
-    inspectRemoteProject({ shell: await host.shell(signal), asRoot: false, preamble: ':' }, 'shop', upload, signal)
+    inspectRemoteProject(
+      { shell: await host.shell(signal), asRoot: false, preamble: ':' },
+      'shop',
+      upload,
+      signal,
+    )
   const first = await project({
     'compose.yaml': yaml('7.2'),
     '.env': 'export REDIS_PASSWORD=hunter22\n',

@@ -2,7 +2,12 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
-import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
+import {
+  freshFolder,
+  startLabInstance,
+  removeFolder,
+  type LabInstance,
+} from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const source = (

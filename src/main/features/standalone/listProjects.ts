@@ -37,7 +37,11 @@ export async function listProjects(
 ): Promise<ComposeProject[]> {
   const labelFilter = projectName === undefined ? label('project') : `${label('project')}=${projectName}`
   const query = { all: true, filters: { label: [labelFilter] } }
-  const response = await requestJson(engine, { path: '/containers/json', query, about: 'the projects' }, signal)
+  const response = await requestJson(
+    engine,
+    { path: '/containers/json', query, about: 'the projects' },
+    signal,
+  )
   const byProject = new Map<string, ContainerRecord[]>()
   for (const each of z.array(containerRecord).parse(response)) {
     const project = each.Labels?.[label('project')]

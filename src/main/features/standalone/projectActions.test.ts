@@ -20,7 +20,11 @@ async function up(image: string, hostOutput = '') {
   const found = 'command=docker compose\nversion=2.40\nid=ABCD\n'
   const host = fakeHost({ run: () => ({ stdout: `${found}${hostOutput}` }) })
   const files = [{ path: 'c.yml', text: `services: { web: { image: ${image} } }`, encoding: 'utf8' as const }]
-  const project = await createProjectBundle({ files, compose: ['c.yml'], env: {}, profiles: [] }, undefined, signal)
+  const project = await createProjectBundle(
+    { files, compose: ['c.yml'], env: {}, profiles: [] },
+    undefined,
+    signal,
+  )
   const tools = toolsWith({
     project: () => project,
     connectedHost: async () => host,

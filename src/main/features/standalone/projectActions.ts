@@ -59,7 +59,9 @@ export async function projectUp(
         ...(kept.length > MAX_LISTED_FILES
           ? kept.map((path) => `${path} was kept because it was changed on the host`)
           : []),
-        ...(removed.length > MAX_LISTED_FILES ? removed.map((path) => `${path} was removed from the host`) : []),
+        ...(removed.length > MAX_LISTED_FILES
+          ? removed.map((path) => `${path} was removed from the host`)
+          : []),
       ]
       if (log.length > 0) yield { detail: 'Files sent', log }
       const count = `${project.files} ${project.files === 1 ? 'file' : 'files'}`
@@ -75,7 +77,9 @@ export async function projectUp(
       const prepare: Prepare = async (report) => {
         const logins = findSavedCredentials(project.images, (server) => tools.savedCredentials(server))
         const config =
-          logins.size === 0 ? null : await buildTemporaryConfig(await stepTools.engine(stopSignal), cli, logins, report, stopSignal)
+          logins.size === 0
+            ? null
+            : await buildTemporaryConfig(await stepTools.engine(stopSignal), cli, logins, report, stopSignal)
         return {
           script: upScript(cli, action.project, project, config !== null),
           ...(config === null ? {} : { input: config }),
@@ -109,7 +113,12 @@ export async function projectDown(
   const down: Step = {
     title: `${cli.command} down`,
     run: (_, stopSignal) =>
-      runCompose(cli, async () => ({ script: downScript(cli, existing, action.volumes) }), 'down', stopSignal),
+      runCompose(
+        cli,
+        async () => ({ script: downScript(cli, existing, action.volumes) }),
+        'down',
+        stopSignal,
+      ),
   }
   return toAcceptedAction(action, [down, checkLeftoversStep(action.project)], {
     done: () => `${action.project} is down${action.volumes ? ' and its volumes were removed' : ''}`,
@@ -131,7 +140,9 @@ const checkLeftoversStep = (project: string): Step => ({
   },
 })
 
-type Prepare = (report: (line: string) => void) => Promise<{ readonly script: string; readonly input?: string }>
+type Prepare = (
+  report: (line: string) => void,
+) => Promise<{ readonly script: string; readonly input?: string }>
 
 async function* runCompose(
   cli: ComposeCli,
@@ -181,7 +192,10 @@ const toAcceptedAction = (
   summaries: { done(): string; standing(): string },
 ): AcceptedAction => ({
   target: { kind: 'project', id: null, name: action.project },
-  follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal) },
+  follow: {
+    kind: 'steps',
+    run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal),
+  },
   warnings: [],
   undo: null,
   action,

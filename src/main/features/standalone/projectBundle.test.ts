@@ -123,7 +123,9 @@ it.skipIf(isWindows || process.getuid?.() === 0)('skips unreadable files in an i
 
 it.skipIf(isWindows)('rejects a file name with a line break', async () => {
   const dir = folderWith(['a\nb'], '')
-  await expect(listSentFiles(source({ 'c.yml': '' }, ['c.yml']), dir)).rejects.toMatchObject({ code: 'input.invalid' })
+  await expect(listSentFiles(source({ 'c.yml': '' }, ['c.yml']), dir)).rejects.toMatchObject({
+    code: 'input.invalid',
+  })
 })
 
 it('keeps referenced files that are not sent, and all files if only the Compose file is sent', async () => {
@@ -131,7 +133,11 @@ it('keeps referenced files that are not sent, and all files if only the Compose 
   const files = { 'compose.yaml': yaml, 'html/new': 'x' }
   const { keptPaths } = await createProjectBundle(source(files, ['compose.yaml']), undefined, signal)
   expect([...keptPaths].sort()).toEqual(['.env', 'redis.conf', 'tls', 'web.env'])
-  const alone = await createProjectBundle(source({ 'compose.yaml': yaml }, ['compose.yaml']), undefined, signal)
+  const alone = await createProjectBundle(
+    source({ 'compose.yaml': yaml }, ['compose.yaml']),
+    undefined,
+    signal,
+  )
   expect(alone.keptPaths).toEqual(['.'])
 })
 

@@ -144,7 +144,8 @@ function findReferences(source: StackSource): {
     for (const each of referred.compose) {
       const included = normalizePath(join(from, each))
       // Paths in an included file are relative to that file's folder.
-      if (!queue.some((other) => other.path === included)) queue.push({ path: included, from: dirname(included) })
+      if (!queue.some((other) => other.path === included))
+        queue.push({ path: included, from: dirname(included) })
     }
   }
   const isInside = (path: string): boolean => path !== '.' && !/^\.\.(\/|$)/.test(path)
@@ -250,7 +251,9 @@ function findImageSources(text: string, lookup: Lookup): ImageSources {
       } = typeof build === 'string' ? { context: build } : build
       const folder = interpolate(context)
       const rawArgs = isRecord(args)
-        ? Object.entries(args).map(([name, value]) => (value === null ? name : `${name}=${interpolate(value)}`))
+        ? Object.entries(args).map(([name, value]) =>
+            value === null ? name : `${name}=${interpolate(value)}`,
+          )
         : listOf(args).map(interpolate)
       // An argument without a value uses the variable of the same name, or else the Dockerfile's default.
       const pairs = rawArgs.flatMap((each) => {
@@ -269,4 +272,5 @@ function findImageSources(text: string, lookup: Lookup): ImageSources {
 }
 
 /** Matches absolute paths and repository URLs. */
-const isExternalContext = (context: string): boolean => /^(\/|[a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)
+const isExternalContext = (context: string): boolean =>
+  /^(\/|[a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)

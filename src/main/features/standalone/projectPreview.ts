@@ -61,7 +61,9 @@ export async function projectPreview(
               text: `${existing.running} of ${existing.containers.length} containers running; changed containers are recreated`,
               detail: 'Services that are no longer in the files are removed.',
             },
-        ...(existing === undefined || isManagedBySwarmdeck(existing) ? [] : [describeExternalProject(existing)]),
+        ...(existing === undefined || isManagedBySwarmdeck(existing)
+          ? []
+          : [describeExternalProject(existing)]),
         ...(registries.length === 0 ? [] : [describeCredentials(registries)]),
         composeNote,
       ],

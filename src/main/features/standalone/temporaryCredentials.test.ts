@@ -67,11 +67,21 @@ const testShell = (): { shell: Shell; asRoot: boolean } => ({
 })
 
 it('merges the credentials into the host’s config and deletes them afterward', async () => {
-  const hostConfig = { auths: { 'other.lab': { auth: 'b3RoZXI=' } }, credsStore: 'pass', proxies: { default: {} } }
+  const hostConfig = {
+    auths: { 'other.lab': { auth: 'b3RoZXI=' } },
+    credsStore: 'pass',
+    proxies: { default: {} },
+  }
   writeFileSync(join(home, '.docker/config.json'), JSON.stringify(hostConfig))
   const saved = new Map(Object.entries({ 'docker.io': hub, 'registry.lab:5000': lab, 'old.lab': old }))
   const logged: string[] = []
-  const config = await buildTemporaryConfig(engine.engine, testShell(), saved, (line) => logged.push(line), signal)
+  const config = await buildTemporaryConfig(
+    engine.engine,
+    testShell(),
+    saved,
+    (line) => logged.push(line),
+    signal,
+  )
   const printConfig =
     'cd "$DOCKER_CONFIG"; stat -c %a . config.json; cat cli-plugins/docker-compose; echo; cat config.json; exit 7'
   const { code, stdout } = await up(printConfig, config)
@@ -97,13 +107,25 @@ it('merges the credentials into the host’s config and deletes them afterward',
 })
 
 it('adds no empty helper name if the host has no helper, because that breaks Compose v1', async () => {
-  const config = await buildTemporaryConfig(engine.engine, testShell(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
+  const config = await buildTemporaryConfig(
+    engine.engine,
+    testShell(),
+    new Map([['registry.lab:5000', lab]]),
+    () => {},
+    signal,
+  )
   expect(config).toContain('"registry.lab:5000":{"auth"')
   expect(config).toContain('"credHelpers":{}')
 })
 
 it('deletes the credentials if Compose is stopped midway', async () => {
-  const config = await buildTemporaryConfig(engine.engine, testShell(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
+  const config = await buildTemporaryConfig(
+    engine.engine,
+    testShell(),
+    new Map([['registry.lab:5000', lab]]),
+    () => {},
+    signal,
+  )
   const stop = new AbortController()
   const running = up(`touch ${home}/begun; exec sleep 60`, config, stop.signal)
   running.catch(() => {})
@@ -115,7 +137,9 @@ it('deletes the credentials if Compose is stopped midway', async () => {
 })
 
 it('uses the host’s config if no saved credentials are valid', async () => {
-  expect(await buildTemporaryConfig(engine.engine, testShell(), new Map([['old.lab', old]]), () => {}, signal)).toBeNull()
+  expect(
+    await buildTemporaryConfig(engine.engine, testShell(), new Map([['old.lab', old]]), () => {}, signal),
+  ).toBeNull()
   const { stdout } = await up('echo "${DOCKER_CONFIG-none}"; cat', null)
   expect(stdout).toBe('none\n')
 })

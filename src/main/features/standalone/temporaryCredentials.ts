@@ -48,14 +48,27 @@ export async function buildTemporaryConfig(
     }),
   )
   if (accepted.length === 0) return null
-  const hostConfig = await shell.runOrThrow(`cat "${folder}/config.json" 2>/dev/null || :`, { signal, asRoot })
+  const hostConfig = await shell.runOrThrow(`cat "${folder}/config.json" 2>/dev/null || :`, {
+    signal,
+    asRoot,
+  })
   return mergeCredentials(hostConfig, accepted)
 }
 
 /** An unreachable registry does not count as a rejection, because the images may already be on the host. */
-async function isRejected(engine: Engine, server: string, login: RegistryAuthConfig, signal: AbortSignal): Promise<boolean> {
+async function isRejected(
+  engine: Engine,
+  server: string,
+  login: RegistryAuthConfig,
+  signal: AbortSignal,
+): Promise<boolean> {
   try {
-    await checkCredentials(engine, server, login, AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]))
+    await checkCredentials(
+      engine,
+      server,
+      login,
+      AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]),
+    )
     return false
   } catch (error) {
     signal.throwIfAborted()

@@ -7,7 +7,8 @@ import { mountVolume, unmountVolume } from './mountVolume.ts'
 import { previewRemove, removeVolumes } from './removeVolumes.ts'
 
 const create = defineAction<'volume.create'>({
-  preview: async (action, { tools, signal }) => previewCreate(await tools.clusterState(signal), action, tools, signal),
+  preview: async (action, { tools, signal }) =>
+    previewCreate(await tools.clusterState(signal), action, tools, signal),
   run: (action, { tools, signal }) => createVolumes(action, tools, signal),
 })
 

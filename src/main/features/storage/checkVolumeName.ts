@@ -28,7 +28,11 @@ export async function checkVolumeName(
     nodes.map(async ({ id, hostname }) => {
       const isCopied = copiedOn.some((each) => each.id === id)
       try {
-        const existing = await inspectVolume(await (await tools.nodeHost(id, deadline)).engine(deadline), requested.name, deadline)
+        const existing = await inspectVolume(
+          await (await tools.nodeHost(id, deadline)).engine(deadline),
+          requested.name,
+          deadline,
+        )
         return existing === null ? [] : [{ hostname, isCopied, there: existing }]
       } catch (error) {
         signal.throwIfAborted()
@@ -42,8 +46,12 @@ export async function checkVolumeName(
   const [first] = taken
   const canReuse = copiedOn.length === 0 && Object.keys(requested.options).length === 0
   const effective =
-    first === undefined || !canReuse ? requested : { ...requested, driver: first.there.Driver, options: first.there.Options }
-  const others = taken.filter(({ there: existing }) => !isSameVolume(existing, effective)).map(({ hostname }) => hostname)
+    first === undefined || !canReuse
+      ? requested
+      : { ...requested, driver: first.there.Driver, options: first.there.Options }
+  const others = taken
+    .filter(({ there: existing }) => !isSameVolume(existing, effective))
+    .map(({ hostname }) => hostname)
   if (others.length > 0) throw optionsConflictError(requested.name, others)
   const mixed = taken.filter(({ isCopied }) => isCopied).map(({ hostname }) => hostname)
   if (mixed.length > 0) throw volumeExistsError(requested.name, mixed)

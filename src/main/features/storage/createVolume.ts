@@ -59,7 +59,11 @@ export async function previewCreate(
     nodes.map(async ({ id, hostname }) => {
       const reach = await checkReachability(tools, id, signal)
       if (reach.kind === 'failed') return { hostname, is: 'unreached', why: reach.error.message } as const
-      const existing = await inspectVolume(await (await tools.nodeHost(id, signal)).engine(signal), name, signal)
+      const existing = await inspectVolume(
+        await (await tools.nodeHost(id, signal)).engine(signal),
+        name,
+        signal,
+      )
       if (existing === null) return { hostname, is: 'free', why: '' } as const
       return { hostname, is: isSameVolume(existing, volumeSpec) ? 'same' : 'other', why: '' } as const
     }),

@@ -74,7 +74,9 @@ function onlyStack([first, ...others]: readonly MountingService[]): string | nul
 }
 
 /** Returns the differing option keys, plus `driver` and `password` if those differ. */
-function findDifferences(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[]): string[] {
+function findDifferences(
+  all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[],
+): string[] {
   const keys = new Set(all.flatMap(({ options }) => Object.keys(options)))
   const isMixed = (values: readonly (string | undefined)[]): boolean => new Set(values).size > 1
   const differs = [

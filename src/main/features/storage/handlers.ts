@@ -81,7 +81,13 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
           `${name} is read-only, and a share test needs to start containers on its nodes.`,
         )
       const storedPassword = profile === undefined ? null : profiles.password(profile)
-      const input = { share, password: password === '' ? (storedPassword ?? '') : password, image, nodes, createFolder }
+      const input = {
+        share,
+        password: password === '' ? (storedPassword ?? '') : password,
+        image,
+        nodes,
+        createFolder,
+      }
       let last: ShareTest | null = null
       try {
         for await (const each of testShare(await getContext(connectionId, signal), input, signal)) {

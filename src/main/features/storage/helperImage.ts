@@ -10,7 +10,11 @@ const smallImagePattern = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const fallbackImage = 'busybox:stable'
 
 /** Prefers an image that a service uses, then one on the connected node, then BusyBox from Docker Hub. */
-export async function findHelperImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
+export async function findHelperImage(
+  engine: Engine,
+  state: ClusterState,
+  signal: AbortSignal,
+): Promise<string> {
   const used = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))
   const inUse = used.find((image) => smallImagePattern.test(image))
   if (inUse !== undefined) return inUse

@@ -291,7 +291,10 @@ describe('a migration with a copy', () => {
     const error = await runMigration(migration, ({ detail }) => {
       if (detail === 'Stop app') volumes.add('data-2')
     })
-    expect(error).toMatchObject({ code: 'input.invalid', message: expect.stringContaining(expectedError.message) })
+    expect(error).toMatchObject({
+      code: 'input.invalid',
+      message: expect.stringContaining(expectedError.message),
+    })
     expect(fake.requests.map(({ path }) => path)).not.toContain('/containers/create')
     expect(volumes).toEqual(new Set(['data', 'data-2']))
   })
@@ -332,7 +335,10 @@ describe('a migration with a copy', () => {
   it('stops nothing if its target fails the test', async () => {
     copy = { Status: 'exited', ExitCode: 82 }
     const options = { type: 'none', o: 'bind', device: '/srv/data' }
-    expect(await runMigration({ ...migration, options })).toMatchObject({ code: 'input.invalid', field: 'options' })
+    expect(await runMigration({ ...migration, options })).toMatchObject({
+      code: 'input.invalid',
+      field: 'options',
+    })
     expect(journalAtUpdates).toEqual([])
     expect(volumes).toEqual(new Set(['data']))
   })
@@ -356,6 +362,9 @@ it.each([
     if (request.path === path) advance(8 * 24 * 60 * 60_000)
     return respond(request)
   })
-  expect(await runMigration(migration)).toMatchObject({ code: 'timeout', message: expect.stringContaining(message) })
+  expect(await runMigration(migration)).toMatchObject({
+    code: 'timeout',
+    message: expect.stringContaining(message),
+  })
   expect([replicas, mounted, [...volumes]]).toEqual([2, 'data', ['data']])
 })

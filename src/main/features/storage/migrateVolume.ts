@@ -57,7 +57,9 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
     ),
     ...(pinned.length === 0 ? [] : [restartServicesStep(pinned, tools.replicaJournal)]),
     ...plan.stops.map(checkServiceStep),
-    ...(action.removeOld ? plan.usage.instances.map(({ node }) => removeOldVolumeStep(node, volume, tools)) : []),
+    ...(action.removeOld
+      ? plan.usage.instances.map(({ node }) => removeOldVolumeStep(node, volume, tools))
+      : []),
   ]
   const total = plan.services.length
   const withWarnings = (text: string): string => [text, ...warnings].join('. ')
@@ -74,7 +76,9 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
         moved.length < total
           ? `the others still use ${volume}`
           : `to undo this, migrate ${name} to ${volume} without copying`
-      return withWarnings(`${moved.length} of ${pluralize(total, 'service')} moved (${formatList(moved)}); ${rest}`)
+      return withWarnings(
+        `${moved.length} of ${pluralize(total, 'service')} moved (${formatList(moved)}); ${rest}`,
+      )
     },
   }
   return {
@@ -114,14 +118,17 @@ function testTargetStep(
   const inUse = context.instances.filter(
     (each) => copies.includes(each) || each.holders.some(({ running }) => running),
   )
-  const [first, ...others] = (inUse.length > 0 ? inUse : context.instances.slice(0, 1)).map(({ node }) => node)
+  const [first, ...others] = (inUse.length > 0 ? inUse : context.instances.slice(0, 1)).map(
+    ({ node }) => node,
+  )
   return {
     title: `Test ${request.name}`,
     async *run(_: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       if (first === undefined || image === '')
         return { state: 'skipped', detail: 'There is no node or image to test it with' }
       const target = { options: request.options, image, logins, createFolder }
-      const test = async ({ id }: NodeRef) => checkShareTarget(await tools.nodeHost(id, signal), target, signal)
+      const test = async ({ id }: NodeRef) =>
+        checkShareTarget(await tools.nodeHost(id, signal), target, signal)
       try {
         // One node goes first, because it may have to create the folder.
         const { created } = await test(first)

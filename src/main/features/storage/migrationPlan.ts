@@ -86,7 +86,12 @@ export async function planMigration(
     throw new AppError('input.invalid', 'Copying needs an image with a shell.', { field: 'image' })
   const unreachable = new Set(usage.unreachable.map(({ node }) => node.id))
   const nodes = [...state.nodes.values()].filter(({ id }) => !unreachable.has(id))
-  const target = await checkVolumeName(requested, { nodes, copiedOn: copies.map(({ node }) => node) }, tools, signal)
+  const target = await checkVolumeName(
+    requested,
+    { nodes, copiedOn: copies.map(({ node }) => node) },
+    tools,
+    signal,
+  )
   const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const known = raw.map((each) => ({ ...normalizeService(each), spec: rawService.parse(each).Spec }))

@@ -23,7 +23,8 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   const isRemoved = action.removeOld && hostnames.length > 0
   /** Removing these volumes deletes their files, whereas a share's files stay on its server. */
   const local = details.instances.filter((each) => getVolumeLocation(each) === null)
-  const alreadyExists = Object.keys(action.options).length === 0 && Object.keys(plan.newVolume.options).length > 0
+  const alreadyExists =
+    Object.keys(action.options).length === 0 && Object.keys(plan.newVolume.options).length > 0
   const address = shareAddress(action.options)
   const creationText = `${name} is created with the new options${address === null ? '' : `, from ${address}`}`
   const body: PreviewBody = {
@@ -97,7 +98,8 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
     ],
     confirm: `Migrate ${volume}`,
     destructive: isRemoved,
-    typedName: isRemoved && local.some((each) => !copies.includes(each) || keepRunning.length > 0) ? volume : null,
+    typedName:
+      isRemoved && local.some((each) => !copies.includes(each) || keepRunning.length > 0) ? volume : null,
     note: isRemoved && local.length > 0 ? 'Cannot be undone.' : describeUndo(plan, action),
   }
   const changes = services.map(({ id, spec, move }) => ({
@@ -186,7 +188,10 @@ function describeCopies(
 }
 
 /** Copying back is not possible while the old volume exists, because a copy needs a new volume. */
-function describeUndo({ usage: { instances }, inPlace }: MigrationPlan, { volume, name }: MigrateAction): string {
+function describeUndo(
+  { usage: { instances }, inPlace }: MigrationPlan,
+  { volume, name }: MigrateAction,
+): string {
   return instances.length > 0 && inPlace.length === instances.length
     ? 'You can undo this by migrating back to the old options. Both volumes use the same files.'
     : `You can undo this by migrating ${name} back to ${volume} without copying. Anything written in between stays in ${name}.`

@@ -5,7 +5,12 @@ import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.t
 import { commandLine } from '../../../shared/actions/index.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { describeRollingUpdate, loadServiceContext, specFacts, type ServiceContext } from '../services/index.ts'
+import {
+  describeRollingUpdate,
+  loadServiceContext,
+  specFacts,
+  type ServiceContext,
+} from '../services/index.ts'
 import { resolveVolume } from './resolveVolume.ts'
 import { mountAt, mountedSpec, unmountedSpec, type MountAction, type UnmountAction } from './mountVolume.ts'
 import type { VolumeUsage } from './volumeUsage.ts'
@@ -26,8 +31,16 @@ export async function previewMount(action: MountAction, context: ActionContext):
     subject: service,
     title: `Mount ${name} in ${service}?`,
     intro: `The volume is mounted at ${target}${readOnly ? ', read-only' : ''}.`,
-    consequences: [...describeContents(volumeSpec, volume, serviceContext), ...describeRollingUpdate(serviceContext, specFacts(serviceContext.raw.Spec).update)],
-    commands: commandLine({ ...action, driver: volumeSpec.driver, options: { ...volumeSpec.options }, service }),
+    consequences: [
+      ...describeContents(volumeSpec, volume, serviceContext),
+      ...describeRollingUpdate(serviceContext, specFacts(serviceContext.raw.Spec).update),
+    ],
+    commands: commandLine({
+      ...action,
+      driver: volumeSpec.driver,
+      options: { ...volumeSpec.options },
+      service,
+    }),
     confirm: `Mount ${name}`,
     destructive: false,
     typedName: null,
@@ -39,7 +52,11 @@ export async function previewMount(action: MountAction, context: ActionContext):
   ])
 }
 
-function describeContents(volumeSpec: VolumeSpec, { instances }: VolumeUsage, { service }: ServiceContext): Consequence[] {
+function describeContents(
+  volumeSpec: VolumeSpec,
+  { instances }: VolumeUsage,
+  { service }: ServiceContext,
+): Consequence[] {
   const { name, driver, options } = volumeSpec
   const isShared = ['nfs', 'cifs'].includes(volumeKind(driver, options))
   const others = instances.filter(
@@ -71,7 +88,12 @@ function describeContents(volumeSpec: VolumeSpec, { instances }: VolumeUsage, { 
 /** Errors: `engine.notFound` if nothing is mounted at the target. */
 export async function previewUnmount(action: UnmountAction, context: ActionContext): Promise<PreviewBody> {
   const { engine, tools, signal } = context
-  const serviceContext = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
+  const serviceContext = await loadServiceContext(
+    engine,
+    await tools.clusterState(signal),
+    action.service,
+    signal,
+  )
   const { Spec: spec } = serviceContext.raw
   const specs = [spec, unmountedSpec(spec, action.target)] as const
   const existing = mountAt(spec, action.target)
@@ -99,9 +121,15 @@ export async function previewUnmount(action: UnmountAction, context: ActionConte
     note: 'You can undo this by rolling back the service.',
   }
   // Roll back would not restore the file, so the dialog does not offer to change it.
-  const { stackFile: _, ...preview } = await tools.stackFile.preview(context, action, specs, body, (stack) => [
-    `The file of stack ${stack} still includes this mount.`,
-    'Remove it from the file too, or the next deploy will mount it again.',
-  ])
+  const { stackFile: _, ...preview } = await tools.stackFile.preview(
+    context,
+    action,
+    specs,
+    body,
+    (stack) => [
+      `The file of stack ${stack} still includes this mount.`,
+      'Remove it from the file too, or the next deploy will mount it again.',
+    ],
+  )
   return preview
 }

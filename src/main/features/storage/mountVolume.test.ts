@@ -15,7 +15,11 @@ const volumeSpec = { name: 'site', driver: 'local', options: {}, labels: {} }
 
 describe('adding a mount', () => {
   it('appends it and changes nothing else', () => {
-    const after = mountedSpec(spec(data), { target: '/www/', readOnly: true }, { ...volumeSpec, options: nfs })
+    const after = mountedSpec(
+      spec(data),
+      { target: '/www/', readOnly: true },
+      { ...volumeSpec, options: nfs },
+    )
     expect(after).toEqual(
       spec(data, {
         Type: 'volume',

@@ -90,19 +90,35 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
     throw new AppError('engine.notFound', `${spec.Name} no longer has a mount at ${target}.`)
   return withMounts(
     spec,
-    mountsOf(spec).filter((each) => each !== existing && normalizeTarget(each.Target) !== normalizeTarget(target)),
+    mountsOf(spec).filter(
+      (each) => each !== existing && normalizeTarget(each.Target) !== normalizeTarget(target),
+    ),
   )
 }
 
 /** Errors: `input.invalid` if the path is already mounted or a required password is not stored. */
 export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
-  const { volumeSpec: request } = await resolveVolume(engine, await tools.clusterState(signal), action, tools, signal)
-  const { id, name, accepted } = await changeMounts(context, action, (spec) => mountedSpec(spec, action, request))
+  const { volumeSpec: request } = await resolveVolume(
+    engine,
+    await tools.clusterState(signal),
+    action,
+    tools,
+    signal,
+  )
+  const { id, name, accepted } = await changeMounts(context, action, (spec) =>
+    mountedSpec(spec, action, request),
+  )
   return {
     ...accepted,
     undo: { kind: 'volume.unmount', service: id, target: action.target, stackFile: action.stackFile },
-    action: { ...action, ...request, options: { ...request.options }, labels: { ...request.labels }, service: name },
+    action: {
+      ...action,
+      ...request,
+      options: { ...request.options },
+      labels: { ...request.labels },
+      service: name,
+    },
   }
 }
 

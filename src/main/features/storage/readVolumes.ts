@@ -32,7 +32,8 @@ export async function* readVolumes(
     tools,
     what: 'the volumes',
     patienceMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
-    ask: (nodeEngine: Engine, _node: object, deadline: AbortSignal) => listNodeVolumes(nodeEngine, sized, deadline),
+    ask: (nodeEngine: Engine, _node: object, deadline: AbortSignal) =>
+      listNodeVolumes(nodeEngine, sized, deadline),
   }
   for await (const { readings, found, ended } of queryNodes(query, signal)) {
     const volumes = found.flatMap(({ node, answer }) =>

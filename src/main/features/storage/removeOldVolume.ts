@@ -20,15 +20,19 @@ export const removeOldVolumeStep = (
   async *run(cluster: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     for (let attempt = 1; ; attempt += 1) {
       // Check on every attempt, because a redeploy could mount the volume again and would then find it empty.
-      const checkUnmounted = (engine: Engine, requestSignal: AbortSignal) => assertNotMounted(engine, [volume], requestSignal)
+      const checkUnmounted = (engine: Engine, requestSignal: AbortSignal) =>
+        assertNotMounted(engine, [volume], requestSignal)
       if ((yield* retryRequest(cluster, signal, checkUnmounted)) === null) return { state: 'stopped' }
       try {
         const host = await tools.nodeHost(node.id, signal)
         const wasRemoved = await removeVolume(await host.engine(signal), volume, true, signal)
-        return wasRemoved ? { state: 'done', detail: 'Removed' } : { state: 'skipped', detail: 'Already removed' }
+        return wasRemoved
+          ? { state: 'done', detail: 'Removed' }
+          : { state: 'skipped', detail: 'Already removed' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
-        if (!(error instanceof AppError) || error.code !== 'volume.inUse' || attempt === MAX_ATTEMPTS) throw error
+        if (!(error instanceof AppError) || error.code !== 'volume.inUse' || attempt === MAX_ATTEMPTS)
+          throw error
         yield { detail: 'Waiting for the last container to release it' }
       }
       await pause(RETRY_DELAY_MS, signal)

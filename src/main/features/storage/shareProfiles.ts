@@ -70,7 +70,9 @@ export function shareProfiles(database: DatabaseSync, secrets: Secrets): SharePr
       return profile({ id, name, document: text })
     },
     remove: (id) => {
-      withStoreErrors('remove the share', () => database.prepare('DELETE FROM share_profiles WHERE id = ?').run(id))
+      withStoreErrors('remove the share', () =>
+        database.prepare('DELETE FROM share_profiles WHERE id = ?').run(id),
+      )
       secrets.forgetAll(owners.share(id))
     },
     password: (id) => secrets.get(owners.share(id)),

@@ -154,7 +154,12 @@ export const containerRunner =
     }
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
     try {
-      const running = runContainer(host, body, { about: 'the share check', description: 'Checking', logins }, deadline)
+      const running = runContainer(
+        host,
+        body,
+        { about: 'the share check', description: 'Checking', logins },
+        deadline,
+      )
       return await runToEnd(running)
     } catch (error) {
       signal.throwIfAborted()

@@ -36,7 +36,10 @@ export interface StoppedService {
  * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
  * @param journal lets Swarmdeck restart the service after a crash
  */
-export function stopServiceStep({ id, name, replicas, gainsLocalData }: StoppedService, journal: ReplicaJournal): Step {
+export function stopServiceStep(
+  { id, name, replicas, gainsLocalData }: StoppedService,
+  journal: ReplicaJournal,
+): Step {
   return {
     title: `Stop ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
@@ -82,7 +85,13 @@ export function pinServiceStep(
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const pinned = yield* retryRequest(tools, signal, async (engine, requestSignal) => {
         const dataNodes =
-          pins && (await findDataNodes(engine, await readService(engine, id, requestSignal), requestSignal, gainsLocalData))
+          pins &&
+          (await findDataNodes(
+            engine,
+            await readService(engine, id, requestSignal),
+            requestSignal,
+            gainsLocalData,
+          ))
         if (!dataNodes || dataNodes.length === 0) return null
         const { nodes } = tools.state()
         await pinService(engine, id, dataNodes, { nodes, journal: pins }, requestSignal)
@@ -123,7 +132,12 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
           const start = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
             const { Spec } = await readService(engine, id, requestSignal)
             if (replicasOf(Spec) !== 0) return
-            await changeService(engine, id, { apply: (service) => scaledTo(service.Spec, replicas) }, requestSignal)
+            await changeService(
+              engine,
+              id,
+              { apply: (service) => scaledTo(service.Spec, replicas) },
+              requestSignal,
+            )
             restarted.push(name)
           }
           try {
@@ -150,7 +164,10 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
       if (errors.length > 0) throw errors[0]
       return restarted.length === 0
         ? { state: 'skipped', detail: 'All services are running' }
-        : { state: 'done', detail: `${formatList(restarted)} ${restarted.length === 1 ? 'is' : 'are'} running again` }
+        : {
+            state: 'done',
+            detail: `${formatList(restarted)} ${restarted.length === 1 ? 'is' : 'are'} running again`,
+          }
     },
   }
 }
@@ -173,7 +190,9 @@ export async function* returnToNode(
   yield { detail: `Waiting until ${pin.name} runs` }
   while (Date.now() < deadline) {
     const { nodes } = tools.state()
-    const checked = yield* retryRequest(tools, signal, (engine, requestSignal) => checkPin(engine, pin, nodes, requestSignal))
+    const checked = yield* retryRequest(tools, signal, (engine, requestSignal) =>
+      checkPin(engine, pin, nodes, requestSignal),
+    )
     if (checked === null) break
     const status = checked.value
     if (status.state === 'stopped') return
@@ -187,7 +206,9 @@ export async function* returnToNode(
     ) {
       reason = 'its tasks are still starting'
     } else {
-      yield* retryRequest(tools, signal, (engine, requestSignal) => removePin(engine, pin, pins, requestSignal))
+      yield* retryRequest(tools, signal, (engine, requestSignal) =>
+        removePin(engine, pin, pins, requestSignal),
+      )
       if (status.state === 'elsewhere') throw dataLeftBehindError(pin.name, pin.nodes, status.nodes, nodes)
       return
     }

@@ -29,7 +29,11 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
 
   it('deploys a stack that shares one volume among the tasks on all nodes, and shows it as one', async () => {
     const { connectionId } = lab
-    const { type = '', device = '', o = '' } = shareOptions(shareSchema.parse({ ...validShare, path: '/site' }))
+    const {
+      type = '',
+      device = '',
+      o = '',
+    } = shareOptions(shareSchema.parse({ ...validShare, path: '/site' }))
     const text = JSON.stringify({
       version: '3.8',
       services: { writer: { image, volumes: ['site:/www'], deploy: { mode: 'global' } } },
@@ -46,7 +50,10 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
       },
       lab.context,
     )
-    const deployed = await lab.runToEnd({ kind: 'stack.deploy', stack: 'shared', plan: plan.id }, VM_TIMEOUT_MS)
+    const deployed = await lab.runToEnd(
+      { kind: 'stack.deploy', stack: 'shared', plan: plan.id },
+      VM_TIMEOUT_MS,
+    )
     expect(deployed.state, formatOperation(deployed)).toBe('converged')
     await eventually(() => {
       for (const node of [1, 2, 3]) expect(dockerIn(node, 'volume', 'ls', '-q')).toBe('site')

@@ -47,7 +47,9 @@ export async function inspectVolume(
 
 export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: VolumeSpec): boolean =>
   existing.Driver === spec.driver &&
-  Object.keys({ ...existing.Options, ...spec.options }).every((key) => existing.Options[key] === spec.options[key])
+  Object.keys({ ...existing.Options, ...spec.options }).every(
+    (key) => existing.Options[key] === spec.options[key],
+  )
 
 /**
  * Returns false if an identical volume already exists. Checks first, because Docker reports success for a taken
@@ -94,13 +96,20 @@ export interface VolumeContainer {
   readonly copy: boolean
 }
 
-const containerState = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
+const containerState = z.object({
+  State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }),
+})
 
 /** Swarmdeck starts a copy container right after creating it, unless it crashes in between. */
 const START_GRACE_MS = 3000
 
 /** For a container in the `created` state: true if it failed to start, or if its creator has crashed. */
-async function willNeverStart(engine: Engine, id: string, isCopy: boolean, signal: AbortSignal): Promise<boolean> {
+async function willNeverStart(
+  engine: Engine,
+  id: string,
+  isCopy: boolean,
+  signal: AbortSignal,
+): Promise<boolean> {
   const about = 'a created container'
   const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
   const readState = async (): Promise<z.infer<typeof containerState>['State']> =>
@@ -118,7 +127,11 @@ async function willNeverStart(engine: Engine, id: string, isCopy: boolean, signa
   }
 }
 
-export async function listVolumeContainers(engine: Engine, volume: string, signal: AbortSignal): Promise<VolumeContainer[]> {
+export async function listVolumeContainers(
+  engine: Engine,
+  volume: string,
+  signal: AbortSignal,
+): Promise<VolumeContainer[]> {
   const about = `the containers that use volume ${volume}`
   const response = await engineRequest(
     engine,
@@ -135,7 +148,9 @@ export async function listVolumeContainers(engine: Engine, volume: string, signa
       const { Id, Names, State, Labels } = parseRecord(container, raw, about)
       const copy = Labels?.[copyLabel] !== undefined
       const ended =
-        State === 'created' ? await willNeverStart(engine, Id, copy, signal) : ['exited', 'dead'].includes(State)
+        State === 'created'
+          ? await willNeverStart(engine, Id, copy, signal)
+          : ['exited', 'dead'].includes(State)
       return {
         id: Id,
         name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),

@@ -20,7 +20,10 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
  * Returns where `to` is relative to `from`. Two names for the same server count as `apart`, because only a node
  * that mounts both can detect that.
  */
-export function compareLocations(from: DriverConfig, to: DriverConfig): 'same' | 'within' | 'around' | 'apart' {
+export function compareLocations(
+  from: DriverConfig,
+  to: DriverConfig,
+): 'same' | 'within' | 'around' | 'apart' {
   const [old, next] = [getVolumeLocation(from), getVolumeLocation(to)]
   if (old === null || next === null) return 'apart'
   if (old === next) return 'same'

@@ -71,7 +71,8 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
             ),
       ),
     addresses: async (asked, { signal }) => taskAddresses(await read(asked, signal)),
-    processes: (asked, { signal }) => withContainer(asked, signal, (container) => listProcesses(container, signal)),
+    processes: (asked, { signal }) =>
+      withContainer(asked, signal, (container) => listProcesses(container, signal)),
     files: ({ path, ...asked }, { signal }) =>
       withContainer(asked, signal, async (container) => {
         const { files, missing } = await listFolder(container, normalizePath(path), signal)

@@ -7,7 +7,10 @@ import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { TaskContainer } from './taskContainer.ts'
 
 const columns = '-eo pid,uid,rss,etimes,cputime,args'
-const topResponse = z.object({ Titles: z.array(z.string()), Processes: z.array(z.array(z.string())).nullish() })
+const topResponse = z.object({
+  Titles: z.array(z.string()),
+  Processes: z.array(z.array(z.string())).nullish(),
+})
 
 /** GET /containers/{id}/top. Errors: `engine.notFound`, `engine.conflict` if the container is not running. */
 export async function listProcesses(

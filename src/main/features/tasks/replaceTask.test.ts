@@ -45,7 +45,10 @@ test('kills the container if the restart condition is on-failure, and refuses if
 
 test('warns about data that is local to the node', () => {
   const data = { written: ['/srv/db'], localVolumes: [], hostPaths: ['/srv/db'] }
-  const { consequences } = previewReplacement(createContext(serviceOf('web', { restart: 'any', data })), 'web.1')
+  const { consequences } = previewReplacement(
+    createContext(serviceOf('web', { restart: 'any', data })),
+    'web.1',
+  )
   expect(consequences).toContainEqual(
     expect.objectContaining({ tone: 'warn', text: 'The task’s data exists only on node1.' }),
   )

@@ -60,7 +60,10 @@ function planReplacement({ service, raw, tasks, nodes }: ServiceContext, referen
     node: nodes.get(nodeId)?.hostname ?? nodeId,
     container: containerId.slice(0, 12),
     // A graceful stop may exit with code 0, and the on-failure policy would then not replace the task.
-    grace: service.restart === 'any' ? Math.ceil((container?.StopGracePeriod ?? DEFAULT_STOP_GRACE_NS) / 1e9) : null,
+    grace:
+      service.restart === 'any'
+        ? Math.ceil((container?.StopGracePeriod ?? DEFAULT_STOP_GRACE_NS) / 1e9)
+        : null,
     delay: Math.round((policy?.Delay ?? DEFAULT_RESTART_DELAY_NS) / 1e9),
     maxAttempts: policy?.MaxAttempts ?? 0,
   }
@@ -132,7 +135,11 @@ export function previewReplacement(context: ServiceContext, reference: string): 
   }
 }
 
-function replace(context: ServiceContext, action: ReplaceAction, tools: Pick<ActionTools, 'nodeHost'>): AcceptedAction {
+function replace(
+  context: ServiceContext,
+  action: ReplaceAction,
+  tools: Pick<ActionTools, 'nodeHost'>,
+): AcceptedAction {
   const plan = planReplacement(context, action.task)
   const { service, task, node } = plan
   let summary = `${task.name} is still running on ${node}`
@@ -221,7 +228,8 @@ function followReplacement({ service, task }: ReplacementPlan, tools: StepTools)
       if (newest.phase === 'running')
         return report('converged', `${newest.name} is running on ${hostname ?? 'a node'}`)
       const reason = newest.error ?? newest.message
-      if (failures.length >= MAX_FAILED_TASKS) return report('failed', `The new tasks keep failing: ${reason}`)
+      if (failures.length >= MAX_FAILED_TASKS)
+        return report('failed', `The new tasks keep failing: ${reason}`)
       return report('running', `${hostname === undefined ? 'No node yet' : `On ${hostname}`}: ${reason}`)
     },
   }
@@ -229,7 +237,14 @@ function followReplacement({ service, task }: ReplacementPlan, tools: StepTools)
 
 export const replaceTask = defineAction<'task.replace'>({
   preview: async ({ service, task }, { engine, tools, signal }) =>
-    previewReplacement(await loadServiceContext(engine, await tools.clusterState(signal), service, signal), task),
+    previewReplacement(
+      await loadServiceContext(engine, await tools.clusterState(signal), service, signal),
+      task,
+    ),
   run: async (action, { engine, tools, signal }) =>
-    replace(await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal), action, tools),
+    replace(
+      await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal),
+      action,
+      tools,
+    ),
 })

@@ -95,7 +95,11 @@ export async function explainMissingContainer(
 ): Promise<unknown> {
   if (!(error instanceof AppError) || error.code !== 'engine.notFound') return error
   try {
-    await requestJson(engine, { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' }, signal)
+    await requestJson(
+      engine,
+      { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' },
+      signal,
+    )
     return error
   } catch (thrown) {
     if (!(thrown instanceof AppError) || thrown.code !== 'engine.notFound') return error

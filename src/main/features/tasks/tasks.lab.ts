@@ -242,7 +242,8 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
         }
         return found
       }
-      const expectedLines = (count: number) => Array.from({ length: count }, (_, index) => `line ${index + 1}`)
+      const expectedLines = (count: number) =>
+        Array.from({ length: count }, (_, index) => `line ${index + 1}`)
       const followed = lines(true, 50)
       labScript('cut', name)
       await new Promise((resolve) => setTimeout(resolve, 12_000))

@@ -161,11 +161,15 @@ async function stopCommand(started: StartedCommand): Promise<boolean> {
     const inContainer = async (): Promise<string> => {
       const script = ['sh', '-c', stopCommandScript(mark)]
       const options = { signal, ...(user !== undefined && { user }) }
-      return (await execInContainer(await host.engine(signal), container, script, options)).stdout.toString().trim()
+      return (await execInContainer(await host.engine(signal), container, script, options)).stdout
+        .toString()
+        .trim()
     }
     const onNode = async (pid: number): Promise<string> => {
       const shell = await host.shell(signal)
-      return (await shell.runOrThrow(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })).trim()
+      return (
+        await shell.runOrThrow(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })
+      ).trim()
     }
     // More than one attempt, because the process may not exist yet right after its start.
     for (let attempt = 0; attempt < STOP_ATTEMPTS; attempt += 1) {

@@ -138,7 +138,9 @@ export class Session {
   /** The foreground program, or null if there is none or it is unknown. */
   async program(): Promise<string | null> {
     if (this.state.state !== 'running' || !this.#run?.shell) return null
-    return this.#run.backend.program(this.#run.shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS)).catch(() => null)
+    return this.#run.backend
+      .program(this.#run.shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS))
+      .catch(() => null)
   }
 
   /** Terminates the shell but keeps its output. Resolves once the signal is sent or sending fails. */
@@ -167,11 +169,17 @@ export class Session {
       const isKnown = new Promise<void>((resolve) => {
         run.onShell = resolve
       })
-      await Promise.race([isKnown, pty.ended.catch(() => null), pause(SCRIPT_TIMEOUT_MS, this.#events.lifetime)])
+      await Promise.race([
+        isKnown,
+        pty.ended.catch(() => null),
+        pause(SCRIPT_TIMEOUT_MS, this.#events.lifetime),
+      ])
     }
     const { shell } = run
     if (shell !== null && !hasEnded)
-      await backend.hangUp(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS)).catch(() => void this.#cleanUpOrphan(backend, shell, false))
+      await backend
+        .hangUp(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS))
+        .catch(() => void this.#cleanUpOrphan(backend, shell, false))
     pty?.close()
   }
 

@@ -35,19 +35,16 @@ const START_SCRIPT = [
 ].join('; ')
 
 /** The arguments for /bin/sh. */
-export const getStartArgs = (mark: string, shell: string, { cols, rows }: TerminalSize): readonly string[] => [
-  '-c',
-  START_SCRIPT,
-  'sh',
-  mark,
-  shell,
-  String(rows),
-  String(cols),
-]
+export const getStartArgs = (
+  mark: string,
+  shell: string,
+  { cols, rows }: TerminalSize,
+): readonly string[] => ['-c', START_SCRIPT, 'sh', mark, shell, String(rows), String(cols)]
 
 /** Returns null if the handshake is malformed or has the wrong token. */
 export function parseHandshake(text: string, mark: string): ShellInfo | null {
-  const [receivedMark, pid = '', since = '', shell = '', user = '', device = '', shells = ''] = text.split(';')
+  const [receivedMark, pid = '', since = '', shell = '', user = '', device = '', shells = ''] =
+    text.split(';')
   if (receivedMark !== mark || !/^\d+$/.test(pid) || !/^\d*$/.test(since)) return null
   return { pid, since, shell, user, device, shells: shells.split(' ').filter(Boolean) }
 }

@@ -46,7 +46,12 @@ export interface TerminalBackend {
 export type HostProvider = (signal: AbortSignal) => Promise<Host>
 
 /** @param user empty selects the container's default user */
-export function createContainerBackend(getHost: HostProvider, container: string, user: string, name: string): TerminalBackend {
+export function createContainerBackend(
+  getHost: HostProvider,
+  container: string,
+  user: string,
+  name: string,
+): TerminalBackend {
   const getEngine = async (signal: AbortSignal): Promise<Engine> => (await getHost(signal)).engine(signal)
   const asUser = user === '' ? {} : { User: user }
   const run = async (script: string, signal: AbortSignal): Promise<string> => {

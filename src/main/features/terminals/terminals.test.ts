@@ -36,9 +36,15 @@ async function taskOf(service: string): Promise<Task> {
   return running
 }
 
-const openIn = async (service: string, overrides: { shell?: string; user?: string } = {}): Promise<Terminal> => {
+const openIn = async (
+  service: string,
+  overrides: { shell?: string; user?: string } = {},
+): Promise<Terminal> => {
   const target = { kind: 'task', id: (await taskOf(service)).id } as const
-  return app.handlers.terminals.open({ connectionId, target, shell: '', user: '', size, ...overrides }, context)
+  return app.handlers.terminals.open(
+    { connectionId, target, shell: '', user: '', size, ...overrides },
+    context,
+  )
 }
 const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 

@@ -69,7 +69,12 @@ export class Terminals {
   }
 
   /** Errors: `connection.readOnly`, `engine.notFound`, connection errors. */
-  async open(options: TerminalOptions, size: TerminalSize, caller: Caller, signal: AbortSignal): Promise<Terminal> {
+  async open(
+    options: TerminalOptions,
+    size: TerminalSize,
+    caller: Caller,
+    signal: AbortSignal,
+  ): Promise<Terminal> {
     this.#open.assertWritable(options.connectionId)
     // Imported on first use to keep xterm out of startup.
     const { Session } = await import('./session.ts')
@@ -99,7 +104,11 @@ export class Terminals {
     const terminal = this.#open.all.get(id)
     return terminal === undefined
       ? null
-      : { connectionId: terminal.connectionId, target: terminal.resolved.target, name: terminal.resolved.name }
+      : {
+          connectionId: terminal.connectionId,
+          target: terminal.resolved.target,
+          name: terminal.resolved.name,
+        }
   }
 
   read(id: string, signal: AbortSignal): AsyncIterable<ScreenItem> {
@@ -119,11 +128,19 @@ export class Terminals {
   }
 
   /** Restarts in the same target, or in the task that replaced it. */
-  async restart(id: string, options: Partial<Pick<TerminalOptions, 'shell' | 'user'>>, signal: AbortSignal): Promise<void> {
+  async restart(
+    id: string,
+    options: Partial<Pick<TerminalOptions, 'shell' | 'user'>>,
+    signal: AbortSignal,
+  ): Promise<void> {
     const terminal = this.#get(id)
     this.#open.assertWritable(terminal.connectionId)
     const wanted = { ...terminal.options, ...options }
-    const resolved = await this.#find({ ...wanted, target: terminal.resolved.target }, terminal.resolved.task, signal)
+    const resolved = await this.#find(
+      { ...wanted, target: terminal.resolved.target },
+      terminal.resolved.task,
+      signal,
+    )
     await terminal.session.hangUp()
     terminal.options = wanted
     terminal.resolved = resolved
@@ -171,7 +188,11 @@ export class Terminals {
     }
   }
 
-  #findIn(state: ClusterState, { connectionId, target, user }: TerminalOptions, before: Task | null): ResolvedTarget {
+  #findIn(
+    state: ClusterState,
+    { connectionId, target, user }: TerminalOptions,
+    before: Task | null,
+  ): ResolvedTarget {
     const hostProvider = (nodeId: string) => (each: AbortSignal) =>
       this.#deps.nodeLinks.host(connectionId, nodeId, each)
     switch (target.kind) {
@@ -179,7 +200,14 @@ export class Terminals {
         const node = state.nodes.get(target.id)
         if (node === undefined) throw new AppError('engine.notFound', 'This node is no longer in the swarm.')
         const { id: nodeId, hostname: name } = node
-        return { target, name, nodeId, node: name, backend: createNodeBackend(hostProvider(nodeId)), task: null }
+        return {
+          target,
+          name,
+          nodeId,
+          node: name,
+          backend: createNodeBackend(hostProvider(nodeId)),
+          task: null,
+        }
       }
       case 'task': {
         const task = findCurrentTask([...state.tasks.values()], target.id, before)

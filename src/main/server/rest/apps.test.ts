@@ -121,7 +121,10 @@ it('POST /api/apps/NAME/deploy builds the given commit and keeps the branch', as
   const path = '/api/apps/:app/deploy'
   const action = { kind: 'app.deploy', app: 'shop', source: shop.source, commit: detected.commit }
   expect(await actionOf('POST', path, { commit: detected.commit })).toMatchObject(action)
-  expect(calls).toMatchObject({ looks: [{ ...shop.source, ref: detected.commit }], lookUps: [{ app: 'shop' }] })
+  expect(calls).toMatchObject({
+    looks: [{ ...shop.source, ref: detected.commit }],
+    lookUps: [{ app: 'shop' }],
+  })
 })
 
 it('rejects unknown fields and versions', async () => {

@@ -36,7 +36,10 @@ const exec = (command: Exec['command'], overrides: Partial<Exec> = {}): Exec => 
   ...overrides,
 })
 const post = (body: unknown) => sendRequest(host, 'POST', '/api/actions?wait=60', body)
-const waitForOperation = (operationId: string, isReady: (current: Operation) => boolean): Promise<Operation> =>
+const waitForOperation = (
+  operationId: string,
+  isReady: (current: Operation) => boolean,
+): Promise<Operation> =>
   vi.waitUntil(async () => {
     const current = await admin.actions.get({ operationId })
     return isReady(current) && current
@@ -154,7 +157,9 @@ describe('access', { timeout: 30_000 }, () => {
     const endpoint = { kind: 'local', socket: `${app.home}/none.sock` } as const
     const { id } = await admin.connections.add({ name: 'read-only', readOnly: true, endpoint })
     const readOnlyError = { code: 'connection.readOnly' }
-    await expect(admin.actions.run({ connectionId: id, action: exec(SECRET) })).rejects.toMatchObject(readOnlyError)
+    await expect(admin.actions.run({ connectionId: id, action: exec(SECRET) })).rejects.toMatchObject(
+      readOnlyError,
+    )
     await expect(addRule(admin, exec(SECRET), id)).rejects.toMatchObject(readOnlyError)
     await admin.connections.remove({ id })
   })

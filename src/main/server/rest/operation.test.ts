@@ -74,7 +74,11 @@ it.each([
 
 it('a failed job is a 502 with its exit code', async () => {
   outcome = { state: 'failed', exitCode: 3 }
-  const response = await sendRequest(host, 'POST', '/api/swarm/deploy-stack', { name: 'shop', compose, wait: 5 })
+  const response = await sendRequest(host, 'POST', '/api/swarm/deploy-stack', {
+    name: 'shop',
+    compose,
+    wait: 5,
+  })
   expect(response).toMatchObject({ status: 502, json: { details: { exitCode: 3 } } })
 })
 

@@ -96,7 +96,8 @@ const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>
   timeout: 504,
 }
 
-const isConnectionErrorCode = (code: ErrorCode): code is ConnectionErrorCode => /^(?:ssh|docker|tls)\./.test(code)
+const isConnectionErrorCode = (code: ErrorCode): code is ConnectionErrorCode =>
+  /^(?:ssh|docker|tls)\./.test(code)
 
 export const statusOf = (code: ErrorCode): number => (isConnectionErrorCode(code) ? 502 : statuses[code])
 

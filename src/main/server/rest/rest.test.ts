@@ -105,7 +105,9 @@ describe('a valid request', () => {
   })
 
   it('paginates a list', async () => {
-    overrides.set('services.list', () => ['a', 'b', 'c'].map((id) => sampleService({ id, name: `the ${id}` })))
+    overrides.set('services.list', () =>
+      ['a', 'b', 'c'].map((id) => sampleService({ id, name: `the ${id}` })),
+    )
     const page = async (query: string) => {
       const { data, count, next } = (await request('GET', `/api/swarm/services${query}`)).json ?? {}
       return [Array.isArray(data) && data.map(({ id }: { id: string }) => id).join(), count, next]

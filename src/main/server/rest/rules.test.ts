@@ -185,7 +185,9 @@ describe('tokens', () => {
     await request('PATCH', takenOver, { on: true })
     const owned = [created, edited].map((path) => ({ id: path.slice(1) }))
     expect((await admin.people.list()).find(({ name }) => name === 'mia')?.rules).toMatchObject(owned)
-    expect(await sendRequest(host, 'DELETE', '/api/people/mia')).toMatchObject(withData({ disabledRules: owned }))
+    expect(await sendRequest(host, 'DELETE', '/api/people/mia')).toMatchObject(
+      withData({ disabledRules: owned }),
+    )
     expect(await admin.actions.audit({ limit: 20 })).toContainEqual(
       expect.objectContaining({ who: 'ada', what: 'rule.change', target: 'Edited' }),
     )

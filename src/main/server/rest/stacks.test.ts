@@ -58,8 +58,11 @@ async function callRoute(
   })
   return { response, calls }
 }
-const deploy = (body: Readonly<Record<string, unknown>>, outcome?: Partial<Operation>, plan?: () => unknown) =>
-  callRoute('POST', '/api/swarm/deploy-stack', body, outcome, plan)
+const deploy = (
+  body: Readonly<Record<string, unknown>>,
+  outcome?: Partial<Operation>,
+  plan?: () => unknown,
+) => callRoute('POST', '/api/swarm/deploy-stack', body, outcome, plan)
 const compose = 'services: {web: {image: nginx}}'
 
 describe('POST /api/swarm/deploy-stack', () => {

@@ -28,5 +28,7 @@ it('accepts known fields at any depth, null values and free-form keys', () => {
   expect(() => rejectUnknownFields(action, { ...network, labels: { any: 'name' } })).not.toThrow()
   expect(() => rejectUnknownFields(z.looseObject({}), { any: 1 })).not.toThrow()
   const deep = { ...endpoint, jump: [{ ...jump[0], Port: 22 }] }
-  expect(() => rejectUnknownFields(connectionDraft, { name: 'prod', endpoint: deep })).toThrow('Unknown field Port')
+  expect(() => rejectUnknownFields(connectionDraft, { name: 'prod', endpoint: deep })).toThrow(
+    'Unknown field Port',
+  )
 })

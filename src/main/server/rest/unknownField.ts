@@ -41,7 +41,11 @@ export function rejectUnknownFields(
   }
 }
 
-function unknownFieldError(path: readonly (string | number)[], name: string, known: readonly string[]): AppError {
+function unknownFieldError(
+  path: readonly (string | number)[],
+  name: string,
+  known: readonly string[],
+): AppError {
   const alias = dockerAliases[name.toLowerCase().replaceAll(/[^a-z]/g, '')]
   const suggestion = alias !== undefined && known.includes(alias) ? alias : findClosest(name, known)
   return new AppError('input.invalid', `Unknown field ${name}.`, {

@@ -67,7 +67,10 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   const chooseVersion = (value: string | null) => {
     const chosen = value === 'build' || value === 'patch' || value === 'minor' ? value : undefined
     // These choices ignore the field, so it must not show another image.
-    form.set({ ...(chosen !== undefined && { image: primary.image }), choices: { ...choices, newest: chosen } })
+    form.set({
+      ...(chosen !== undefined && { image: primary.image }),
+      choices: { ...choices, newest: chosen },
+    })
   }
   const offerUpgrade = (error: AppErrorData) => (
     <UpgradeButton connectionId={common.connectionId} error={error} onLeave={common.onClose} />

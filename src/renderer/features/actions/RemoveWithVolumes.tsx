@@ -38,7 +38,8 @@ export function RemoveWithVolumes({ action: removal, ...common }: RemoveWithVolu
   const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
   // A preview environment's own volumes are always removed.
   const offered = useMemo(
-    () => volumesOf(reading, removal).filter(({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name)),
+    () =>
+      volumesOf(reading, removal).filter(({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name)),
     [reading, removal, isPreview],
   )
   const actions = useMemo<readonly [Remove]>(

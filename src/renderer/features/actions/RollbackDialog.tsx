@@ -41,7 +41,8 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
       client.cluster.events({ connectionId, name: service?.name, limit: 300 }, { signal }),
     enabled: service !== undefined,
   }).data
-  const older = service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
+  const older =
+    service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
   const [image, setImage] = useState('')
   const [chosen, setChosen] = useState<readonly [ActionInput]>([action])
   const choose = (image: string) => {

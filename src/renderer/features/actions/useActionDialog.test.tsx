@@ -51,7 +51,9 @@ function open(
   } = {},
 ) {
   const run = vi.fn(responses.run ?? (() => Promise.resolve({})))
-  const previewMock = vi.fn((input: ActionRequest) => Promise.resolve((responses.preview ?? (() => preview()))(input)))
+  const previewMock = vi.fn((input: ActionRequest) =>
+    Promise.resolve((responses.preview ?? (() => preview()))(input)),
+  )
   // A partial client shows that the dialogs call only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
@@ -276,7 +278,9 @@ describe('changing the image', () => {
       { kind: 'service.image', service: 'api', image: 'api:1.0', newest: 'minor', withRegistryAuth: true },
     ] satisfies [ActionInput, ActionInput]
     const { ask: previewMock } = open(saved)
-    await waitFor(() => expect(previewMock.mock.calls.slice(0, 2).map(([{ action }]) => action)).toMatchObject(saved))
+    await waitFor(() =>
+      expect(previewMock.mock.calls.slice(0, 2).map(([{ action }]) => action)).toMatchObject(saved),
+    )
   })
 
   it('rejects an invalid image reference', async () => {

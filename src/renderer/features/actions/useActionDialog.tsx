@@ -22,7 +22,9 @@ import { provisionalTitle } from './actionLabels.ts'
  * image changes, pass the current value, and repeat it in `from` so that concurrent changes are detected.
  * @param connectionId defaults to the current cluster
  */
-export function useActionDialog(connectionId?: string): (action: ActionInput | readonly ActionInput[]) => void {
+export function useActionDialog(
+  connectionId?: string,
+): (action: ActionInput | readonly ActionInput[]) => void {
   const store = useContext(ClusterContext)
   return useCallback(
     (input) => {

@@ -18,9 +18,9 @@ describe('the reason why changes are blocked', () => {
     expect(getBlockedReason({ connection: connection(), link: connected, problem: null })).toBeNull()
   })
   it('is the read-only setting, regardless of the connection state', () => {
-    expect(getBlockedReason({ connection: connection({ readOnly: true }), link: connected, problem: null })).toBe(
-      'This connection is read-only',
-    )
+    expect(
+      getBlockedReason({ connection: connection({ readOnly: true }), link: connected, problem: null }),
+    ).toBe('This connection is read-only')
   })
   it('names the required role if the token lacks it', () => {
     const cluster = { connection: connection({ role: 'operator' }), link: connected, problem: null }
@@ -34,6 +34,8 @@ describe('the reason why changes are blocked', () => {
   })
   it('is the message of a swarm error', () => {
     const problem = new AppError('swarm.noQuorum', '1 of 3 managers answers.').toData()
-    expect(getBlockedReason({ connection: connection(), link: connected, problem })).toBe('1 of 3 managers answers.')
+    expect(getBlockedReason({ connection: connection(), link: connected, problem })).toBe(
+      '1 of 3 managers answers.',
+    )
   })
 })

@@ -3,10 +3,20 @@ import { useQuery } from '@tanstack/react-query'
 import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
-import { getAffectedResources, getRequiredRole, type ActionInput, type ActionKind } from '../../../shared/actions/index.ts'
+import {
+  getAffectedResources,
+  getRequiredRole,
+  type ActionInput,
+  type ActionKind,
+} from '../../../shared/actions/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
-import { useClusterSelect, useConnections, useTransportStatus, type ClusterSnapshot } from '../../api/cluster.ts'
+import {
+  useClusterSelect,
+  useConnections,
+  useTransportStatus,
+  type ClusterSnapshot,
+} from '../../api/cluster.ts'
 
 /** `cluster`: an operator whose token is for all stacks. */
 export type RequiredAccess = Role | 'cluster'
@@ -59,7 +69,10 @@ export function useDialogBlock(connectionId: string, actions: readonly ActionInp
   if (saved === undefined) return null
   const needsSwarm = !actions.every((each) => worksWithoutSwarm.has(each.kind))
   const problem = needsSwarm ? saved.glance.problem : null
-  return getBlockedReason({ connection: saved.connection, link: saved.glance.link, problem }, getRequiredAccess(actions))
+  return getBlockedReason(
+    { connection: saved.connection, link: saved.glance.link, problem },
+    getRequiredAccess(actions),
+  )
 }
 
 /** Checks only the role. For actions that do not change the cluster, such as muting its alerts. */
@@ -69,7 +82,9 @@ export const useRoleBlock = (): string | null =>
 /** Checks the role for app-wide changes, such as editing the cluster list. */
 export function useGlobalRoleBlock(needed: Role = 'admin'): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
-  return data === undefined || mayAct(data.role, needed) ? null : `${formatRequiredRole(needed)} for all clusters`
+  return data === undefined || mayAct(data.role, needed)
+    ? null
+    : `${formatRequiredRole(needed)} for all clusters`
 }
 
 export function getBlockedReason(

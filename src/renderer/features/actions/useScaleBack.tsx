@@ -34,7 +34,9 @@ export function useScaleBack(connectionId: string): ScaleBack {
         label="Scale back at"
         placeholder="Never, or a time such as 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
-        description={isParsed && text !== '' && next !== undefined && `on ${formatDay(next)} (${localTimeZone})`}
+        description={
+          isParsed && text !== '' && next !== undefined && `on ${formatDay(next)} (${localTimeZone})`
+        }
         value={typed}
         onChange={(event) => setTyped(event.currentTarget.value)}
         error={error !== null && `${error.message} ${error.hint}`}

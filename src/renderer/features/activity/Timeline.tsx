@@ -25,7 +25,8 @@ export function Timeline({ moments, connectionId, at }: TimelineProps) {
   const rows = useTimelineRows(moments)
   const days = useMemo(() => groupByDay(rows, new Date(today)), [rows, today])
   const container = useRef<HTMLDivElement>(null)
-  const isTarget = (item: TimelineEntry): boolean => at !== null && Math.abs(Date.parse(item.at) - at) < MATCH_WINDOW_MS
+  const isTarget = (item: TimelineEntry): boolean =>
+    at !== null && Math.abs(Date.parse(item.at) - at) < MATCH_WINDOW_MS
   const isFound = moments.some(isTarget)
   useEffect(() => {
     if (!isFound) return
@@ -82,7 +83,10 @@ interface TimelineItemProps {
 
 export function TimelineItem({ row: { head, details }, connectionId, isCurrent = false }: TimelineItemProps) {
   const [isOpen, setOpen] = useState(false)
-  const renderEntry = (item: TimelineEntry, more: { readonly isCurrent?: boolean; readonly children?: ReactNode }) =>
+  const renderEntry = (
+    item: TimelineEntry,
+    more: { readonly isCurrent?: boolean; readonly children?: ReactNode },
+  ) =>
     item.kind === 'event' ? (
       <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...more} />
     ) : (

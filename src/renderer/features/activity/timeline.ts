@@ -34,8 +34,12 @@ export function buildTimeline(
 ): readonly TimelineEntry[] {
   const words = filterText.toLowerCase().split(/\s+/).filter(Boolean)
   const all: TimelineEntry[] = [
-    ...(show === 'deeds' ? [] : events.map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
-    ...(show === 'events' ? [] : entries.map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
+    ...(show === 'deeds'
+      ? []
+      : events.map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
+    ...(show === 'events'
+      ? []
+      : entries.map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
   ]
   return all
     .filter((item) => words.every((word) => textOf(item).includes(word)))
@@ -82,13 +86,7 @@ function textOf(item: TimelineEntry): string {
   const fields =
     item.kind === 'event'
       ? [item.event.actorName, item.event.text, item.event.type, ...(item.event.changes ?? [])]
-      : [
-          item.entry.target,
-          item.entry.text,
-          item.entry.who,
-          item.entry.command ?? '',
-          item.entry.detail,
-        ]
+      : [item.entry.target, item.entry.text, item.entry.who, item.entry.command ?? '', item.entry.detail]
   return fields.join(' ').toLowerCase()
 }
 

@@ -17,7 +17,10 @@ type EntryGroup = [TimelineEntry, ...TimelineEntry[]]
 const GROUP_WINDOW_MS = 60_000
 
 /** @param all newest first @param stacks stack names */
-export function timelineRows(all: readonly TimelineEntry[], stacks: ReadonlySet<string>): readonly TimelineRow[] {
+export function timelineRows(
+  all: readonly TimelineEntry[],
+  stacks: ReadonlySet<string>,
+): readonly TimelineRow[] {
   const latest = new Map<string, EntryGroup>()
   const groups: EntryGroup[] = []
   for (const item of all.toReversed()) {

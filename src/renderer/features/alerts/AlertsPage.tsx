@@ -59,7 +59,9 @@ export function AlertsPage() {
       <PageHeader
         title="Alerts"
         note={
-          otherProcess === null ? 'Monitored while Swarmdeck is running' : `Monitored by ${otherProcess} on this computer`
+          otherProcess === null
+            ? 'Monitored while Swarmdeck is running'
+            : `Monitored by ${otherProcess} on this computer`
         }
         actions={
           <>

@@ -31,7 +31,9 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
   const client = useClient()
   const secretStorageNote = useSecretStorageNote()
   const isNew = channel === null
-  const subscribedRuleIds = rules.filter((rule) => isNew || rule.channels.includes(channel.id)).map(({ id }) => id)
+  const subscribedRuleIds = rules
+    .filter((rule) => isNew || rule.channels.includes(channel.id))
+    .map(({ id }) => id)
   const form = useFormState({
     initial: {
       kind: channel?.kind ?? 'webhook',

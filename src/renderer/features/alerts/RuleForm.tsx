@@ -35,7 +35,9 @@ const kinds = [
   ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
 ]
 /** Maps each metric choice in the form to the fields of the rule. */
-const METRIC_CHOICES: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>> = {
+const METRIC_CHOICES: Readonly<
+  Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>
+> = {
   cpu: { of: 'node', figure: 'cpu' },
   memory: { of: 'node', figure: 'memory' },
   disk: { of: 'node', figure: 'disk' },
@@ -47,7 +49,9 @@ function choiceOf(when: AlertRule['when']): string {
   if (when.kind !== 'figure') return when.kind
   const { of, figure: metric } = when
   return (
-    Object.keys(METRIC_CHOICES).find((key) => METRIC_CHOICES[key]?.of === of && METRIC_CHOICES[key].figure === metric) ?? 'cpu'
+    Object.keys(METRIC_CHOICES).find(
+      (key) => METRIC_CHOICES[key]?.of === of && METRIC_CHOICES[key].figure === metric,
+    ) ?? 'cpu'
   )
 }
 const findingChoices = Object.entries(FINDING_LABELS).map(([value, label]) => ({ value, label }))

@@ -26,7 +26,9 @@ export function RulePreview({ connectionId, rule }: RulePreviewProps) {
   const { when } = rule
   return (
     <div className={classes.preview} aria-live="polite">
-      {data?.highest && when.kind === 'figure' && <HistoryChart highest={data.highest} threshold={when.over} />}
+      {data?.highest && when.kind === 'figure' && (
+        <HistoryChart highest={data.highest} threshold={when.over} />
+      )}
       {error !== null
         ? `The preview is unavailable: ${errorData(error).message}`
         : data === undefined

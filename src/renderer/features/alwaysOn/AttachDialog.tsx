@@ -23,7 +23,9 @@ export function AttachDialog({ current, onClose }: AttachDialogProps) {
   const cache = useQueryClient()
   const secretStorageNote = useSecretStorageNote()
   const form = useEndpointForm(
-    current === null ? emptyForm() : formOf({ name: current.name, readOnly: false, endpoint: current.endpoint }),
+    current === null
+      ? emptyForm()
+      : formOf({ name: current.name, readOnly: false, endpoint: current.endpoint }),
     (values) => readForm({ ...values, name: 'host' }, current?.endpoint),
   )
   const save: Send<ConnectionDraft> = async ({ endpoint }, signal) => {

@@ -15,7 +15,11 @@ import { useSwitchHost } from './useSwitchHost.ts'
 import frame from '../frame/Frame.module.css'
 import classes from './AlwaysOn.module.css'
 
-export function HostUnreachable({ host: { name, localClient, error: trouble } }: { readonly host: ActiveHost }) {
+export function HostUnreachable({
+  host: { name, localClient, error: trouble },
+}: {
+  readonly host: ActiveHost
+}) {
   const { reconnect } = useApi()
   const switchHost = useSwitchHost()
   const error = useLiveValue(trouble)

@@ -94,7 +94,12 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
         ))}
       </ul>
       {phase === 'choosing' && selected.length > 0 && (
-        <Notifications plans={selected} host={host} heartbeat={withHeartbeat} onHeartbeat={setWithHeartbeat} />
+        <Notifications
+          plans={selected}
+          host={host}
+          heartbeat={withHeartbeat}
+          onHeartbeat={setWithHeartbeat}
+        />
       )}
       <div className={classes.footer}>
         {phase === 'choosing' && (

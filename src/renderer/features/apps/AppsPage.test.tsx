@@ -7,7 +7,11 @@ import type { AppCommits } from '../../../shared/model/app.ts'
 import { proxySettings } from '../../../shared/model/proxy.ts'
 import { proxyLabels } from '../../../shared/apps/proxyService.ts'
 import { operation, service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { AppPage } from './AppPage.tsx'
 import { AppsPage } from './AppsPage.tsx'
 

@@ -118,7 +118,9 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
         ) : (
           <StatusLabel status="busy">{running.title}</StatusLabel>
         )}
-        {running === undefined && commitStatus.detail !== '' && <p className={classes.faint}>{commitStatus.detail}</p>}
+        {running === undefined && commitStatus.detail !== '' && (
+          <p className={classes.faint}>{commitStatus.detail}</p>
+        )}
         {pending.length > 0 && (
           <ul className={classes.waiting} aria-label="Pending commits">
             {pending.map(({ commit, subject, by, at }) => (
@@ -147,14 +149,18 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
           <RepositoryLogin url={app.source.url} onSaved={() => deploy.mutate(null)} />
         )}
         <div className={classes.buttons}>
-          <DisabledReason reason={disabledReason ?? (running === undefined ? null : 'A deploy is in progress')}>
+          <DisabledReason
+            reason={disabledReason ?? (running === undefined ? null : 'A deploy is in progress')}
+          >
             <Button
               size="xs"
               variant={commitStatus.commit === null ? 'default' : 'filled'}
               loading={deploy.isPending}
               onClick={() => deploy.mutate(null)}
             >
-              {commitStatus.commit === null ? 'Deploy latest commit…' : `Deploy ${commitStatus.commit.slice(0, 7)}…`}
+              {commitStatus.commit === null
+                ? 'Deploy latest commit…'
+                : `Deploy ${commitStatus.commit.slice(0, 7)}…`}
             </Button>
           </DisabledReason>
           <Button size="xs" variant="default" loading={check.isPending} onClick={() => check.mutate()}>

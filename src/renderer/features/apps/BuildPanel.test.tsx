@@ -12,7 +12,13 @@ import { VersionsPanel } from './VersionsPanel.tsx'
 const at = '2026-01-01T10:00:00.000Z'
 const version = { image: 'shop:1', commit: 'aaaaaaaaaaaa', at, subject: 'Print labels', by: 'mia' }
 const source = { url: 'https://git.lab/shop.git', ref: 'main', path: '' }
-const labels = toAppRecordLabel({ source, type: 'nodejs', port: 3000, versions: [version], unbuilt: ['VITE_API'] })
+const labels = toAppRecordLabel({
+  source,
+  type: 'nodejs',
+  port: 3000,
+  versions: [version],
+  unbuilt: ['VITE_API'],
+})
 const [app] = appsOf([service({ id: 'shop', name: 'shop', image: 'shop:1', labels })], [])
 const build = (part: Partial<AppBuild>): AppBuild => ({
   id: 1,

@@ -46,9 +46,16 @@ interface BuildDialogProps {
 }
 
 function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
-  const [initialSecrets] = useState<readonly KeyValue[]>(() => app.buildSecrets.map((key) => ({ key, value: '' })))
+  const [initialSecrets] = useState<readonly KeyValue[]>(() =>
+    app.buildSecrets.map((key) => ({ key, value: '' })),
+  )
   const form = useFormState({
-    initial: { buildOn: app.buildOn, registry: app.registry, target: app.target ?? '', secrets: initialSecrets },
+    initial: {
+      buildOn: app.buildOn,
+      registry: app.registry,
+      target: app.target ?? '',
+      secrets: initialSecrets,
+    },
     validate: ({ secrets, target, ...settings }) =>
       validateSettings(app.name, {
         ...settings,

@@ -5,7 +5,11 @@ import { expect, it } from 'vitest'
 import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { AppPage } from './AppPage.tsx'
 
@@ -13,7 +17,12 @@ const at = '2026-01-01T10:00:00.000Z'
 const commitOf = (digit: string, subject: string) => ({ commit: digit.repeat(40), subject, by: 'mia', at })
 const version = (digit: string) => ({ image: `shop:${digit}`, commit: digit.repeat(12), at })
 const source = { url: 'https://git.lab/shop.git', ref: 'main', path: '' }
-const labels = toAppRecordLabel({ source, type: 'nodejs', port: 3000, versions: [version('b'), version('a')] })
+const labels = toAppRecordLabel({
+  source,
+  type: 'nodejs',
+  port: 3000,
+  versions: [version('b'), version('a')],
+})
 const offers = {
   commits: [commitOf('c', 'Round prices'), commitOf('b', 'Print labels'), commitOf('a', 'Fix focus')],
   refs: { head: 'main', branches: ['main'], tags: ['v1.2'] },

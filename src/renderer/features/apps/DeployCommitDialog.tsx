@@ -63,12 +63,15 @@ function DeployCommitDialog({
   })
   const found = needsInspection ? inspection.data : undefined
   const action = useMemo<ActionInput | null>(() => {
-    const version = isImageMissing ? undefined : (built ?? (found && findSwitchableVersion(app, found.commit)))
+    const version = isImageMissing
+      ? undefined
+      : (built ?? (found && findSwitchableVersion(app, found.commit)))
     if (version !== undefined) return { kind: 'app.switch', app: app.name, image: version.image }
     return found === undefined ? null : toDeployAction(app, found)
   }, [app, built, found, isImageMissing])
   const actions = useMemo<readonly [ActionInput]>(() => [action ?? placeholderAction], [action])
-  const failed = needsInspection && inspection.error !== null ? inspection : offers.error !== null ? offers : null
+  const failed =
+    needsInspection && inspection.error !== null ? inspection : offers.error !== null ? offers : null
   const retry = () => {
     if (offers.error !== null) void offers.refetch()
     if (needsInspection) void inspection.refetch()
@@ -98,7 +101,9 @@ function DeployCommitDialog({
         onEnter={() => form.current?.querySelector('form')?.requestSubmit()}
         onEscape={control.close}
       />
-      {needsInspection && inspection.isFetching && <LoadingRows label={`Reading ${chosen.ref.slice(0, 40)}`} rows={2} />}
+      {needsInspection && inspection.isFetching && (
+        <LoadingRows label={`Reading ${chosen.ref.slice(0, 40)}`} rows={2} />
+      )}
       {failed !== null && !failed.isFetching && (
         <RepositoryError error={errorData(failed.error)} url={source.url} onRetry={retry} />
       )}

@@ -69,7 +69,10 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
   const count =
     environment === null
       ? undefined
-      : environment.env.length + environment.secrets.length + environment.volumes.length + environment.networks.length
+      : environment.env.length +
+        environment.secrets.length +
+        environment.volumes.length +
+        environment.networks.length
   return (
     <Panel
       title="Settings"
@@ -177,7 +180,11 @@ const settingsOf = ({ env, secrets, volumes, networks, memoryMiB, port, healthCh
 function EnvironmentDialog(props: EnvironmentDialogProps) {
   const { connectionId, app, environment, networks, services, control } = props
   const { data: names } = useQuery(objectNamesQuery(useClient(), connectionId))
-  const [initialValues] = useState<Form>({ ...environment, port: app.port, healthCheck: app.healthCheck ?? 'port' })
+  const [initialValues] = useState<Form>({
+    ...environment,
+    port: app.port,
+    healthCheck: app.healthCheck ?? 'port',
+  })
   // Only changed fields are sent, because someone else may have changed the others.
   const getChanges = (values: Form) => {
     const before = new Map(Object.entries(settingsOf(initialValues)))

@@ -35,7 +35,11 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
       title="Replicas"
       count={<ReplicaBar running={service.running} desired={service.desired} />}
       action={
-        <ActionButton size="xs" action={toScaleAction(service)} disabledReason={getScaleDisabledReason(service)}>
+        <ActionButton
+          size="xs"
+          action={toScaleAction(service)}
+          disabledReason={getScaleDisabledReason(service)}
+        >
           Scale…
         </ActionButton>
       }

@@ -27,7 +27,9 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
   const { data, error, isFetching, refetch } = useQuery(
     siteQuery(useClient(), useConnectionId(), app, domain, isRunning),
   )
-  const certificate = useNowSelector((now) => (data?.certificate ? describeCertificate(data.certificate, now) : ''))
+  const certificate = useNowSelector((now) =>
+    data?.certificate ? describeCertificate(data.certificate, now) : '',
+  )
   return (
     <div className={classes.site} aria-live="polite">
       <div className={classes.siteHead}>

@@ -42,7 +42,10 @@ export function TrafficPanel({ app }: { readonly app: App }) {
 function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
   const blocked = useBlocked()
   const change = useRunWithoutConfirm()
-  const [starting, deploying] = [useRunningOperation(app.name, 'app.beside'), useRunningOperation(app.name, 'app.deploy')]
+  const [starting, deploying] = [
+    useRunningOperation(app.name, 'app.beside'),
+    useRunningOperation(app.name, 'app.deploy'),
+  ]
   const errors = useQuery(appErrorsQuery(useClient(), useConnectionId(), app.name)).data
   const old = currentVersion(app)
   const oldName = old?.commit.slice(0, 7) ?? 'the old version'
@@ -111,7 +114,13 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
             />
           </div>
         </div>
-        <Steps next={next} name={newName} disabledReason={blocked ?? notReadyReason} isPending={change.isPending} onSend={send} />
+        <Steps
+          next={next}
+          name={newName}
+          disabledReason={blocked ?? notReadyReason}
+          isPending={change.isPending}
+          onSend={send}
+        />
       </div>
       {next.wentBack !== '' && (
         <p className={classes.wentBack}>
@@ -221,10 +230,22 @@ interface VersionSummaryProps {
 /** Smaller differences in memory use are not shown. */
 const MIN_DIFFERENCE_PERCENT = 10
 
-function VersionSummary({ kind, version, name, percent, running, desired, errors, load, baseline }: VersionSummaryProps) {
+function VersionSummary({
+  kind,
+  version,
+  name,
+  percent,
+  running,
+  desired,
+  errors,
+  load,
+  baseline,
+}: VersionSummaryProps) {
   const unmeasured = running === 0 ? 'No running tasks' : 'Not measured yet'
   const memoryChange =
-    load.memory === null || !baseline?.memory ? 0 : Math.round((100 * (load.memory - baseline.memory)) / baseline.memory)
+    load.memory === null || !baseline?.memory
+      ? 0
+      : Math.round((100 * (load.memory - baseline.memory)) / baseline.memory)
   return (
     <section aria-label={name}>
       <div className={classes.sideHead}>
@@ -252,7 +273,8 @@ function VersionSummary({ kind, version, name, percent, running, desired, errors
         <dt>Memory per task</dt>
         <dd data-more={memoryChange >= MIN_DIFFERENCE_PERCENT || undefined}>
           {load.memory === null ? <UnknownValue reason={unmeasured} /> : formatBytes(load.memory)}
-          {Math.abs(memoryChange) >= MIN_DIFFERENCE_PERCENT && `, ${memoryChange > 0 ? '+' : '−'}${Math.abs(memoryChange)}%`}
+          {Math.abs(memoryChange) >= MIN_DIFFERENCE_PERCENT &&
+            `, ${memoryChange > 0 ? '+' : '−'}${Math.abs(memoryChange)}%`}
         </dd>
       </dl>
     </section>

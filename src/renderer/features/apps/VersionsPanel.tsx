@@ -88,7 +88,10 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
                           Start as canary…
                         </Menu.Item>
                       )}
-                      <Menu.Item disabled={disabledReason !== null} onClick={() => build.mutate(version.commit)}>
+                      <Menu.Item
+                        disabled={disabledReason !== null}
+                        onClick={() => build.mutate(version.commit)}
+                      >
                         Build again…
                       </Menu.Item>
                     </Menu.Dropdown>

@@ -62,7 +62,8 @@ export function getCommitStatus(
   if (failed !== undefined && failed.state !== 'deployed')
     return { status: 'bad', text: `Deploy of ${short} failed`, commit: newest, detail: failed.detail }
   if (commits.problem !== null) {
-    const text = commits.readAt === null ? 'Not checked yet' : `Not checked since ${formatTime(commits.readAt)}`
+    const text =
+      commits.readAt === null ? 'Not checked yet' : `Not checked since ${formatTime(commits.readAt)}`
     return newest === null
       ? { status: 'warn', text, commit: null, detail: commits.problem }
       : { status: 'warn', text: pendingText, commit: newest, detail: commits.problem }

@@ -21,7 +21,10 @@ export function useRunningOperation(app: string, kind: 'app.deploy' | 'app.besid
   const connectionId = useConnectionId()
   return useOperations().find(
     ({ state, action, connectionId: operationConnectionId }) =>
-      state === 'running' && operationConnectionId === connectionId && action.kind === kind && action.app === app,
+      state === 'running' &&
+      operationConnectionId === connectionId &&
+      action.kind === kind &&
+      action.app === app,
   )
 }
 
@@ -30,7 +33,8 @@ export function useLatestOperation(app: string, kind: 'app.deploy' | 'app.remove
   const connectionId = useConnectionId()
   return useOperations()
     .filter(
-      ({ action, connectionId: operationConnectionId }) => operationConnectionId === connectionId && action.kind === kind && action.app === app,
+      ({ action, connectionId: operationConnectionId }) =>
+        operationConnectionId === connectionId && action.kind === kind && action.app === app,
     )
     .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt))[0]
 }
@@ -60,7 +64,10 @@ export function useDeployCommit(app: App) {
 
 type InspectedSource = Awaited<ReturnType<Client['apps']['look']>>
 
-export const toDeployAction = (app: App, { plan, context, commit, subject }: InspectedSource): ActionInput => ({
+export const toDeployAction = (
+  app: App,
+  { plan, context, commit, subject }: InspectedSource,
+): ActionInput => ({
   kind: 'app.deploy',
   app: app.name,
   source: app.source,

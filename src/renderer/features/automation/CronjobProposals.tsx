@@ -38,7 +38,8 @@ export function CronjobProposals({ rules }: { readonly rules: readonly Automatio
   const restarts = rules.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'service.restart'))
   const { data } = useQuery({
     queryKey: ['cronjobProposals', connectionId, signature, restarts],
-    queryFn: ({ signal }) => client.automation.cronjobProposals({ connectionId, timeZone: localTimeZone }, { signal }),
+    queryFn: ({ signal }) =>
+      client.automation.cronjobProposals({ connectionId, timeZone: localTimeZone }, { signal }),
     enabled: isOffered,
     placeholderData: keepPreviousData,
   })

@@ -10,7 +10,13 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useCanAttachHost } from '../alwaysOn/useCanAttachHost.ts'
 import classes from './Automation.module.css'
 
-export function RuleHostStatus({ missed, children }: { readonly missed: number; readonly children: ReactNode }) {
+export function RuleHostStatus({
+  missed,
+  children,
+}: {
+  readonly missed: number
+  readonly children: ReactNode
+}) {
   const client = useClient()
   const otherProcess = useBackgroundOwner()
   const canAttach = useCanAttachHost()

@@ -60,7 +60,10 @@ export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.exec') return [action.command].flat().join(' ')
   if (action.kind !== 'backup.create') return null
   const kept = formatPlural(action.keep?.copies ?? 7, 'backup')
-  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${kept}`.replace(/^all/, 'All')
+  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${kept}`.replace(
+    /^all/,
+    'All',
+  )
 }
 
 interface StepFieldsProps {

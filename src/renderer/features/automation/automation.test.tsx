@@ -7,7 +7,11 @@ import { AppError } from '../../../shared/errors.ts'
 import { automationState } from '../../../shared/model/automation.ts'
 import { address } from '../../api/addresses.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { AutomationPage } from './AutomationPage.tsx'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }

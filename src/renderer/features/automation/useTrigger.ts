@@ -71,6 +71,8 @@ export function useTrigger(initial?: AutomationRule['when']): TriggerState {
     when: buildTrigger(),
     next: values.kind === 'schedule' ? next : [],
     error:
-      values.kind === 'schedule' && text === values.text && parsed.error !== null ? errorData(parsed.error) : null,
+      values.kind === 'schedule' && text === values.text && parsed.error !== null
+        ? errorData(parsed.error)
+        : null,
   }
 }

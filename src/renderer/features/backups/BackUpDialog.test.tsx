@@ -65,7 +65,12 @@ function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
   const control = { close: () => {}, setTitle: () => {}, hold: () => {} }
   return renderCluster(
     <InitialTrigger value={when}>
-      <BackUpDialog connectionId="c1" selection={{ kind: 'sources', sources: [] }} control={control} {...more} />
+      <BackUpDialog
+        connectionId="c1"
+        selection={{ kind: 'sources', sources: [] }}
+        control={control}
+        {...more}
+      />
     </InitialTrigger>,
     { answers },
   )

@@ -60,7 +60,10 @@ export function describeSelection(selection: BackupSelection): string {
   return names.length < 2 ? first : `${names.length} ${selection.kind === 'services' ? 'services' : 'items'}`
 }
 
-const isSelected = (selection: BackupSelection, { stack, services, state, excluded }: DataWithBackups): boolean =>
+const isSelected = (
+  selection: BackupSelection,
+  { stack, services, state, excluded }: DataWithBackups,
+): boolean =>
   state !== 'unused' &&
   (selection.kind === 'stack'
     ? stack === selection.name && !excluded
@@ -117,12 +120,16 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   // Without a source, a selected service would not appear in the preview or the result.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
-    const covered = new Set(reading?.data.flatMap((each) => (isSelected(selection, each) ? each.services : [])))
+    const covered = new Set(
+      reading?.data.flatMap((each) => (isSelected(selection, each) ? each.services : [])),
+    )
     return selection.names.filter((name) => !covered.has(name))
   }, [selection, reading])
   // The sources of selected services are resolved only once, so wait until every node has responded.
   const isFound =
-    selection.kind === 'sources' || reading?.ended === true || (selection.kind === 'stack' && found.length > 0)
+    selection.kind === 'sources' ||
+    reading?.ended === true ||
+    (selection.kind === 'stack' && found.length > 0)
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
@@ -242,7 +249,11 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         </DisabledReason>
       </div>
       {hasSource('volume') && (
-        <Select label="While volumes are read" data={[...SERVICE_MODE_OPTIONS]} {...form.select('meanwhile')} />
+        <Select
+          label="While volumes are read"
+          data={[...SERVICE_MODE_OPTIONS]}
+          {...form.select('meanwhile')}
+        />
       )}
       {!isRule && <Checkbox label="Delete older manual backups" {...form.checkbox('deletesOlder')} />}
       {hasRetention && (

@@ -2,7 +2,11 @@
 import { Button, Menu } from '@mantine/core'
 import { IconArchive, IconMapPin } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { isAvailable, type DataWithBackups, type BackupOverview } from '../../../shared/model/backupOverview.ts'
+import {
+  isAvailable,
+  type DataWithBackups,
+  type BackupOverview,
+} from '../../../shared/model/backupOverview.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -66,7 +70,8 @@ export function BackupsPage() {
   )
   const menu = useMemo(() => rowMenu(acceptSize), [acceptSize])
   const backUpRows = useCallback(
-    (rows: readonly DataWithBackups[]) => backUp({ kind: 'sources', sources: rows.map(({ source }) => source) }),
+    (rows: readonly DataWithBackups[]) =>
+      backUp({ kind: 'sources', sources: rows.map(({ source }) => source) }),
     [backUp],
   )
   const columns = useMemo(
@@ -84,9 +89,7 @@ export function BackupsPage() {
       const inUse = rows.filter(({ state }) => state !== 'unused')
       return (
         <DisabledReason
-          reason={
-            blocked ?? (inUse.length === 0 ? 'The selected data is not in use in this cluster' : null)
-          }
+          reason={blocked ?? (inUse.length === 0 ? 'The selected data is not in use in this cluster' : null)}
         >
           <Button size="xs" variant="default" onClick={() => backUpRows(inUse)}>
             Back up…
@@ -142,7 +145,9 @@ export function BackupsPage() {
           title="No backups yet."
           action={
             hasDestination ? undefined : (
-              <Button onClick={() => openDestinations(connectionId, refresh, true)}>Add a destination…</Button>
+              <Button onClick={() => openDestinations(connectionId, refresh, true)}>
+                Add a destination…
+              </Button>
             )
           }
         >
@@ -152,7 +157,12 @@ export function BackupsPage() {
       }
     >
       {reading !== null && (
-        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={refresh} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="volumes"
+          onRetry={refresh}
+        />
       )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (
@@ -213,7 +223,8 @@ function Summary({ reading, onChoose }: { readonly reading: BackupOverview; read
   const { data, destinations } = reading
   const expected = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
   const backedUp = expected.filter(
-    (each) => findLastGoodBackup(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
+    (each) =>
+      findLastGoodBackup(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
   )
   const broken = destinations.filter(({ problem }) => problem !== null)
   return (

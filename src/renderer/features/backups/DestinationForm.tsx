@@ -225,7 +225,10 @@ function toFormValues(destination: DestinationState | null): DestinationValues {
   }
 }
 
-function validateValues(formValues: DestinationValues, destination: DestinationState | null): Validated<Draft> {
+function validateValues(
+  formValues: DestinationValues,
+  destination: DestinationState | null,
+): Validated<Draft> {
   const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = formValues
   const before = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
   const ssh = kind === 'ssh' ? readForm({ ...formValues.ssh, name: 'destination' }, before) : null

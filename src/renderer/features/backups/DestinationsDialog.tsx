@@ -27,7 +27,12 @@ export function openDestinations(connectionId: string, onChanged: () => void, st
   openDialog(
     startWithForm ? 'Where to keep backups' : 'Destinations',
     ({ close }) => (
-      <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} startWithForm={startWithForm} />
+      <Destinations
+        connectionId={connectionId}
+        onChanged={onChanged}
+        onClose={close}
+        startWithForm={startWithForm}
+      />
     ),
     600,
   )

@@ -109,7 +109,11 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
           </legend>
           <div className={classes.backupList} tabIndex={-1}>
             {copies.map((each) => (
-              <label key={keyOf(each)} className={classes.backupRow} data-chosen={each === backup || undefined}>
+              <label
+                key={keyOf(each)}
+                className={classes.backupRow}
+                data-chosen={each === backup || undefined}
+              >
                 <input
                   type="radio"
                   name="copy"
@@ -181,7 +185,12 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   error={errors?.['into.volume']}
                   {...plainText}
                 />
-                <Select label="Node" data={[...new Set(ready)]} {...form.select('node')} {...searchableSelectProps} />
+                <Select
+                  label="Node"
+                  data={[...new Set(ready)]}
+                  {...form.select('node')}
+                  {...searchableSelectProps}
+                />
               </div>
               {isUsed && <Checkbox label={`Then move ${services} to it`} {...form.checkbox('move')} />}
             </>

@@ -7,7 +7,14 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
-import { formatDestinations, formatDataKind, findLastGoodBackup, findLastTest, stateOrder, getDataStatus } from './backupLabels.ts'
+import {
+  formatDestinations,
+  formatDataKind,
+  findLastGoodBackup,
+  findLastTest,
+  stateOrder,
+  getDataStatus,
+} from './backupLabels.ts'
 import classes from './Backups.module.css'
 
 interface ColumnActions {

@@ -1,6 +1,10 @@
 // Labels and formatting for backups and the data they cover.
 import { isUsable, type DataKind, type DataSource } from '../../../shared/model/backup.ts'
-import type { DataWithBackups, BackupSummary, DestinationState } from '../../../shared/model/backupOverview.ts'
+import type {
+  DataWithBackups,
+  BackupSummary,
+  DestinationState,
+} from '../../../shared/model/backupOverview.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
@@ -16,7 +20,10 @@ const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   unused: { status: 'idle', word: 'Not in use' },
 }
 const OTHER_SWARM: LabeledStatus = { status: 'idle', word: 'Other swarm' }
-export const getDataStatus = ({ state, cluster }: Pick<DataWithBackups, 'state' | 'cluster'>): LabeledStatus =>
+export const getDataStatus = ({
+  state,
+  cluster,
+}: Pick<DataWithBackups, 'state' | 'cluster'>): LabeledStatus =>
   cluster === null ? states[state] : OTHER_SWARM
 /** Most urgent first. */
 export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)

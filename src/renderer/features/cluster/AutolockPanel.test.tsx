@@ -3,7 +3,11 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
@@ -125,9 +129,7 @@ describe('with autolock on', () => {
     await userEvent.click(screen.getByRole('switch', { name: 'Autolock' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Switch autolock off' }))
     await waitFor(() =>
-      expect(view.inputsOf('actions.run')).toMatchObject([
-        { action: { kind: 'swarm.autolock', on: false } },
-      ]),
+      expect(view.inputsOf('actions.run')).toMatchObject([{ action: { kind: 'swarm.autolock', on: false } }]),
     )
   })
 })

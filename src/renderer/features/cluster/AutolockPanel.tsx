@@ -73,7 +73,10 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
                 </Button>
               </DisabledReason>
               <DisabledReason reason={blocked}>
-                <Button variant="default" onClick={() => confirmAndShowKey({ kind: 'swarm.rotateUnlockKey' })}>
+                <Button
+                  variant="default"
+                  onClick={() => confirmAndShowKey({ kind: 'swarm.rotateUnlockKey' })}
+                >
                   Rotate the key…
                 </Button>
               </DisabledReason>

@@ -25,7 +25,10 @@ const answers: FakeHandlers = {
   'actions.run': () => operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }),
 }
 const renderPanel = (options: RenderClusterOptions = {}) =>
-  renderCluster(<BackupPanel connectionId="c1" />, { ...options, answers: { ...answers, ...options.answers } })
+  renderCluster(<BackupPanel connectionId="c1" />, {
+    ...options,
+    answers: { ...answers, ...options.answers },
+  })
 const oneManager = [
   node({
     id: 'n1',

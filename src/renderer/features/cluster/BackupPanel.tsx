@@ -41,7 +41,11 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const list = backups.data
   const last = list?.[0] ?? null
   const first = choices[0]
-  const disabledReason = isRunning ? 'A backup is in progress' : first === undefined ? 'No manager is known yet' : null
+  const disabledReason = isRunning
+    ? 'A backup is in progress'
+    : first === undefined
+      ? 'No manager is known yet'
+      : null
   const backUp = () =>
     openDialog('Back up the swarm', (control) => (
       <BackUpDialog connectionId={connectionId} nodes={nodes} nodeId={nodeId} control={control} />

@@ -42,7 +42,10 @@ it('shows the time left for each certificate and marks overdue renewals', async 
 })
 
 it('explains why a certificate cannot be read and links to the fix', async () => {
-  renderPanel([expiringIn('node1', 71), expiringIn('node3', 1, { from: null, until: null, error: noConnectionError })])
+  renderPanel([
+    expiringIn('node1', 71),
+    expiringIn('node3', 1, { from: null, until: null, error: noConnectionError }),
+  ])
   const row = await bar('node3')
   expect(row.getByText('There is no way to reach node3.')).toBeVisible()
   expect(row.getByRole('link', { name: 'Fix connection to node3' })).toHaveAttribute(

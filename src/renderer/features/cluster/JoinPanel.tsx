@@ -181,7 +181,13 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
           {shown ?? <MaskedCommand masked={masked} joinAddress={joinAddress} />}
         </pre>
         <DisabledReason reason={blocked}>
-          <ActionIcon size="xs" aria-label={toggleLabel} aria-pressed={shown !== null} title={toggleLabel} onClick={reveal}>
+          <ActionIcon
+            size="xs"
+            aria-label={toggleLabel}
+            aria-pressed={shown !== null}
+            title={toggleLabel}
+            onClick={reveal}
+          >
             {shown === null ? (
               <IconEye size={15} stroke={1.6} aria-hidden />
             ) : (

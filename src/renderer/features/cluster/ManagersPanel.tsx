@@ -164,7 +164,12 @@ export function managerRows(
             ? { status: 'ok', word: leader ? 'Leader' : 'Reachable' }
             : { status: 'bad', word: reachability === 'unknown' ? 'Unknown' : 'Unreachable' },
           address,
-          latencyMs: node.id === connected.nodeId ? connected.latencyMs : link?.state === 'ready' ? link.latencyMs : null,
+          latencyMs:
+            node.id === connected.nodeId
+              ? connected.latencyMs
+              : link?.state === 'ready'
+                ? link.latencyMs
+                : null,
           zone:
             zoneLabels.map((label) => node.labels[label]).find((each) => each !== undefined && each !== '') ??
             null,

@@ -3,7 +3,11 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { details, operation, settings } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { RaftPanel } from './RaftPanel.tsx'
@@ -13,7 +17,9 @@ const answers: FakeHandlers = {
   'actions.run': () => operation({ action: { kind: 'swarm.rotateCa' } }),
 }
 const renderPanel = (extra: FakeHandlers = {}, overrides = {}) =>
-  renderCluster(<RaftPanel connectionId="c1" details={details(overrides)} />, { answers: { ...answers, ...extra } })
+  renderCluster(<RaftPanel connectionId="c1" details={details(overrides)} />, {
+    answers: { ...answers, ...extra },
+  })
 
 async function edit(extra: FakeHandlers = {}, overrides = {}) {
   const view = renderPanel(extra, overrides)
@@ -30,7 +36,10 @@ async function edit(extra: FakeHandlers = {}, overrides = {}) {
 }
 
 it('shows the settings with units and marks those fixed at init', async () => {
-  renderPanel({}, { settings: settings({ taskHistory: -1 }), defaultAddressPool: ['10.20.0.0/16'], dataPathPort: 0 })
+  renderPanel(
+    {},
+    { settings: settings({ taskHistory: -1 }), defaultAddressPool: ['10.20.0.0/16'], dataPathPort: 0 },
+  )
   const facts = screen.getAllByRole('definition').map((each) => each.textContent)
   expect(facts).toEqual([
     '10,000 entries',
@@ -92,7 +101,12 @@ describe('editing the settings', () => {
   it('reapplies the edits to the latest settings after a conflict', async () => {
     let conflictsLeft = 1
     const latest = settings({ heartbeatSeconds: 9 })
-    const { drawn: view, dialog, type, confirm } = await edit({
+    const {
+      drawn: view,
+      dialog,
+      type,
+      confirm,
+    } = await edit({
       'actions.run': () =>
         conflictsLeft-- > 0
           ? Promise.reject(new AppError('engine.conflict', 'The heartbeat is 9 s by now.'))

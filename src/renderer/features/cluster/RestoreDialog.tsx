@@ -27,7 +27,12 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const [chosen, setChosen] = useState<Backup | null>(null)
   if (chosen !== null) {
     return (
-      <ConfirmRestore connectionId={connectionId} backup={chosen} control={control} onBack={() => setChosen(null)} />
+      <ConfirmRestore
+        connectionId={connectionId}
+        backup={chosen}
+        control={control}
+        onBack={() => setChosen(null)}
+      />
     )
   }
   if (backups.data !== undefined) {

@@ -151,7 +151,11 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
         </div>
       ))}
       <div>
-        <AddButton size="xs" disabled={cas.length >= MAX_EXTERNAL_CAS} onAdd={() => onChange([...cas, emptyCa()])}>
+        <AddButton
+          size="xs"
+          disabled={cas.length >= MAX_EXTERNAL_CAS}
+          onAdd={() => onChange([...cas, emptyCa()])}
+        >
           Add an external CA
         </AddButton>
       </div>

@@ -154,7 +154,9 @@ async function readKey(
     return { key, error: null }
   } catch (error) {
     const setupKey = setupId === undefined ? '' : await readSetupKey(client, setupId, signal)
-    return setupKey === '' ? { key: null, error: errorData(error) } : { key: setupKey, error: null, isFromSetup: true }
+    return setupKey === ''
+      ? { key: null, error: errorData(error) }
+      : { key: setupKey, error: null, isFromSetup: true }
   }
 }
 

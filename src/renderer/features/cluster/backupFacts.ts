@@ -48,7 +48,9 @@ export function backupChoices(
         ...(reachable ? [] : ['not responding']),
         ...(obstacle === null ? [] : [obstacle]),
         ...(node.manager.leader ? ['current leader, so another manager takes over'] : []),
-        ...(node.id === connectedNodeId ? ['Swarmdeck connects through this node and briefly disconnects'] : []),
+        ...(node.id === connectedNodeId
+          ? ['Swarmdeck connects through this node and briefly disconnects']
+          : []),
       ]
       const rank =
         (reachable ? 0 : 8) +

@@ -87,6 +87,7 @@ export function commonReason(rows: readonly CertificateRow[]): AppErrorData | nu
   const first = rows[0]?.error ?? null
   if (first === null) return null
   const isSame = ({ error }: CertificateRow): boolean =>
-    error !== null && (error.message === first.message || (noAccessCodes.has(error.code) && noAccessCodes.has(first.code)))
+    error !== null &&
+    (error.message === first.message || (noAccessCodes.has(error.code) && noAccessCodes.has(first.code)))
   return rows.every(isSame) ? first : null
 }

@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
 import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './backupFacts.ts'
-import { certificateRows, commonReason, formatTimeLeft, nextToExpire, soonestFirst } from './certificateFacts.ts'
+import {
+  certificateRows,
+  commonReason,
+  formatTimeLeft,
+  nextToExpire,
+  soonestFirst,
+} from './certificateFacts.ts'
 import { ready } from '../../../testing/renderer/nodeFixtures.ts'
 import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'
@@ -190,7 +196,10 @@ describe('backups', () => {
   it('refer to a manager by ID if its hostname is not unique', () => {
     const create = (id: string) =>
       node({ id, hostname: 'same', manager: { leader: false, reachability: 'reachable', address: '' } })
-    expect(backupChoices([create('a'), create('b')], null, null).map((each) => each.reference)).toEqual(['a', 'b'])
+    expect(backupChoices([create('a'), create('b')], null, null).map((each) => each.reference)).toEqual([
+      'a',
+      'b',
+    ])
   })
 
   it.each([

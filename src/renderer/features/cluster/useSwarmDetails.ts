@@ -23,7 +23,8 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
   const client = useClient()
   const result = useQuery({
     ...swarmDetailsQuery(client, connectionId),
-    refetchInterval: ({ state }) => (state.data?.ca.rotating === true ? ROTATION_POLL_INTERVAL_MS : POLL_INTERVAL_MS),
+    refetchInterval: ({ state }) =>
+      state.data?.ca.rotating === true ? ROTATION_POLL_INTERVAL_MS : POLL_INTERVAL_MS,
   })
   useRefetchOnOperation(connectionId)
   // Keep the last error. A query without data clears it on refetch, which takes 20 s without a leader.

@@ -204,10 +204,14 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
   )
 }
 
-function initialForm(connection: Connection | undefined, discovered: DiscoveredEndpoint | null): ConnectionForm {
+function initialForm(
+  connection: Connection | undefined,
+  discovered: DiscoveredEndpoint | null,
+): ConnectionForm {
   if (connection !== undefined)
     return formOf(discovered === null ? connection : { ...connection, endpoint: discovered.endpoint })
-  if (discovered !== null) return formOf({ name: discovered.name, readOnly: false, endpoint: discovered.endpoint })
+  if (discovered !== null)
+    return formOf({ name: discovered.name, readOnly: false, endpoint: discovered.endpoint })
   return emptyForm()
 }
 

@@ -90,7 +90,9 @@ function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   const { list } = useConnections()
   const next = list?.find(
     ({ connection, glance: { link } }) =>
-      connectionIds.includes(connection.id) && link.state === 'failed' && missingSecretCodes.has(link.error.code),
+      connectionIds.includes(connection.id) &&
+      link.state === 'failed' &&
+      missingSecretCodes.has(link.error.code),
   )
   if (next === undefined) return <AuthPromptDialog />
   const { id } = next.connection

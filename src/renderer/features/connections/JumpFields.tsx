@@ -16,7 +16,8 @@ export interface JumpFieldsProps {
 }
 
 export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsProps) {
-  const set = (index: number, hop: HopForm) => onChange(jump.map((each, position) => (position === index ? hop : each)))
+  const set = (index: number, hop: HopForm) =>
+    onChange(jump.map((each, position) => (position === index ? hop : each)))
   return (
     <>
       {jump.map((hop, index) => (

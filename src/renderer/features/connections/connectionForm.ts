@@ -113,7 +113,10 @@ export function withKey(
 }
 
 /** Splits `10.0.0.1:2376`, or a DOCKER_HOST value such as `tcp://…`, into host and port. */
-export function expandTlsAddress({ tlsHost, tlsPort }: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
+export function expandTlsAddress({
+  tlsHost,
+  tlsPort,
+}: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
   const parsed = parseTarget(tlsHost.trim().replace(/^(?:tcp|https):\/\//i, ''))
   if (typeof parsed === 'string' || parsed.user !== null) return { tlsHost, tlsPort }
   return { tlsHost: parsed.host, tlsPort: parsed.port === null ? tlsPort : String(parsed.port) }

@@ -47,7 +47,8 @@ export function compareFingerprint(fingerprint: string, algorithm: string, paste
   return { outcome: 'differs', pasted: `SHA256:${sameKind.found}` }
 }
 
-const stripFingerprint = (fingerprint: string): string => fingerprint.replace(/^SHA256:/, '').replace(/=+$/, '')
+const stripFingerprint = (fingerprint: string): string =>
+  fingerprint.replace(/^SHA256:/, '').replace(/=+$/, '')
 
 /** A fingerprint without its prefix, perhaps typed in groups as the dialog shows it. */
 function parseBareFingerprint(line: string): string | undefined {

@@ -13,4 +13,5 @@ export const transportLabels: Readonly<Record<LinkVia, string>> = {
 const fallbackTransports: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
 
 /** Returns null for a regular transport. */
-export const describeFallbackTransport = (via: LinkVia): string | null => (fallbackTransports.has(via) ? transportLabels[via] : null)
+export const describeFallbackTransport = (via: LinkVia): string | null =>
+  fallbackTransports.has(via) ? transportLabels[via] : null

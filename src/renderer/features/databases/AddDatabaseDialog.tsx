@@ -54,7 +54,12 @@ interface Form extends Pick<Access, 'passwordAs'> {
 }
 
 /** Tries `preferred`, then `fallback`, then `fallback` with a number. */
-function findFreeName(preferred: string, fallback: string, separator: string, isTaken: (name: string) => boolean): string {
+function findFreeName(
+  preferred: string,
+  fallback: string,
+  separator: string,
+  isTaken: (name: string) => boolean,
+): string {
   let name = isTaken(preferred) ? fallback : preferred
   for (let number = 2; isTaken(name); number += 1) name = `${fallback}${separator}${number}`
   return name
@@ -82,11 +87,17 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const [defaultNodeId, setDefaultNodeId] = useState<string | undefined>()
   if (defaultNodeId === undefined && candidates.length > 0 && candidates.every(({ id }) => free.has(id)))
     setDefaultNodeId(candidates[0]?.id)
-  const secret = useObjects(connection.id).objects?.find(({ name }) => name === passwordSecretName(values.name))
+  const secret = useObjects(connection.id).objects?.find(
+    ({ name }) => name === passwordSecretName(values.name),
+  )
   const retained = readRetainedDatabase(secret?.labels ?? {})?.data
-  const image = values.image ?? (retained === undefined ? defaultImage(engine) : withoutDigest(retained.image))
+  const image =
+    values.image ?? (retained === undefined ? defaultImage(engine) : withoutDigest(retained.image))
   const node =
-    values.node ?? candidates.find(({ hostname }) => hostname === retained?.node)?.id ?? defaultNodeId ?? candidates[0]?.id
+    values.node ??
+    candidates.find(({ hostname }) => hostname === retained?.node)?.id ??
+    defaultNodeId ??
+    candidates[0]?.id
   return (
     <DatabaseForm
       connectionId={connection.id}

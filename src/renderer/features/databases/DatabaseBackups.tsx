@@ -63,7 +63,8 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
   const connectionId = useConnectionId()
   if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Loading'}</span>
   const [newest] = data?.copies ?? []
-  const state = data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : getDataStatus(data)
+  const state =
+    data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : getDataStatus(data)
   return (
     <div className={classes.line}>
       {newest === undefined ? (

@@ -22,7 +22,14 @@ interface DatabaseFormProps {
   readonly children: (errors: FieldErrorStates) => ReactNode
 }
 
-export function DatabaseForm({ connectionId, action, errors, confirm, control, children }: DatabaseFormProps) {
+export function DatabaseForm({
+  connectionId,
+  action,
+  errors,
+  confirm,
+  control,
+  children,
+}: DatabaseFormProps) {
   const result = validateAction(action, errors)
   return (
     <DraftActionForm

@@ -132,7 +132,9 @@ function Database({ database, backups }: DatabaseProps) {
             ) : (
               <div className={classes.line}>
                 Not attached
-                {renderButton('Attach…', `Attach ${name}`, () => openAttach(connection.id, database, app.name))}
+                {renderButton('Attach…', `Attach ${name}`, () =>
+                  openAttach(connection.id, database, app.name),
+                )}
               </div>
             ),
           },

@@ -13,7 +13,12 @@ export const openUpgrade = (connectionId: string, database: AppDatabase, initial
   openDialog(
     'Upgrade database',
     (control) => (
-      <UpgradeDialog connectionId={connectionId} database={database} initialImage={initialImage} control={control} />
+      <UpgradeDialog
+        connectionId={connectionId}
+        database={database}
+        initialImage={initialImage}
+        control={control}
+      />
     ),
     560,
   )
@@ -25,7 +30,12 @@ interface UpgradeDialogProps {
   readonly control: DialogControl
 }
 
-function UpgradeDialog({ connectionId, database: { engine, service }, initialImage, control }: UpgradeDialogProps) {
+function UpgradeDialog({
+  connectionId,
+  database: { engine, service },
+  initialImage,
+  control,
+}: UpgradeDialogProps) {
   const offered = upgradeImages(engine, service.image)
   const form = useFormState({ initial: { image: initialImage ?? offered[0] ?? '' } })
   const { image } = form.values

@@ -86,7 +86,10 @@ describe('PathInput', () => {
 
   it('takes the chosen path, and keeps it if the chooser is canceled', async () => {
     const choosePath = vi.fn<() => string | null>(() => null).mockReturnValueOnce('C:\\keys\\prod')
-    const page = renderCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': choosePath } })
+    const page = renderCluster(<KeyField />, {
+      isDesktop: true,
+      answers: { 'desktop.choosePath': choosePath },
+    })
     await browse()
     await screen.findByDisplayValue('C:\\keys\\prod')
     await browse()

@@ -119,7 +119,13 @@ function OpenPort({
   )
 }
 
-function ForwardResult({ forward, onClose }: { readonly forward: PortForward; readonly onClose: () => void }) {
+function ForwardResult({
+  forward,
+  onClose,
+}: {
+  readonly forward: PortForward
+  readonly onClose: () => void
+}) {
   const address = localAddress(forward)
   return (
     <div className={classes.opened}>

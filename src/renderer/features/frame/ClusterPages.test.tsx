@@ -24,7 +24,12 @@ const pendingClient = buildTypedClient(contract, {
   listen: () => ({ [Symbol.asyncIterator]: () => ({ next: () => never }) }),
 })
 
-function show(problem: ErrorCode | null, synced = true, nodes: ClusterSnapshot['nodes'] = [], path = '/'): void {
+function show(
+  problem: ErrorCode | null,
+  synced = true,
+  nodes: ClusterSnapshot['nodes'] = [],
+  path = '/',
+): void {
   const state: ClusterSnapshot = {
     ...emptySnapshot.shown,
     connection: connection(),

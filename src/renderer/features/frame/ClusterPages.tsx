@@ -33,7 +33,9 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const wire = useTransportStatus()
   const { connection, problem, synced, live } = state
   // Tasks load slowly in a large swarm, so lists that do not need them are shown first.
-  const worksWithoutTasks = [address.services, address.stacks].some((toPath) => toPath(connection.id) === pathname)
+  const worksWithoutTasks = [address.services, address.stacks].some(
+    (toPath) => toPath(connection.id) === pathname,
+  )
   const pageTitle = clusterPageTitle(pathname, (id) => state.nodesById.get(id)?.hostname)
   usePageTitle(`${pageTitle} · ${connection.name}${connection.demo ? ' (demo)' : ''}`)
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'

@@ -94,7 +94,9 @@ function NavItemLink({ item, isNarrow }: { readonly item: NavItem; readonly isNa
           <StatusGlyph status={worst} size={13} label={word ?? worst} />
         </span>
       )}
-      {isKnown && item.getSummary !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
+      {isKnown && item.getSummary !== undefined && (
+        <span className={classes.count}>{formatCount(count)}</span>
+      )}
     </NavLink>
   )
   // Even disabled tooltips take a noticeable time to render.

@@ -2,7 +2,8 @@
 // changes mid-request, which aborts even requests to localhost. Browsers cache the failure until a reload.
 
 /** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
-const chunkErrorPattern = /dynamically imported module|importing a module script failed|unable to preload css/i
+const chunkErrorPattern =
+  /dynamically imported module|importing a module script failed|unable to preload css/i
 const STORAGE_KEY = 'swarmdeck.loadedAnewAt'
 /** If loading fails again within this time, the error is shown instead. */
 const RELOAD_COOLDOWN_MS = 20_000

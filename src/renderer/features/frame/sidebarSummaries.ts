@@ -20,13 +20,19 @@ type SummaryInput = ClusterObjects & { readonly health?: ClusterHealth | null }
 
 export const summarizeNodes = ({ nodes, tasksByNode, health }: SummaryInput): SidebarSummary =>
   cachedNodeSummary(nodes, tasksByNode, health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false)
-export const summarizeServices = ({ services }: ClusterObjects): SidebarSummary => cachedServiceSummary(services)
+export const summarizeServices = ({ services }: ClusterObjects): SidebarSummary =>
+  cachedServiceSummary(services)
 export const summarizeStacks = ({ services }: ClusterObjects): SidebarSummary => cachedStackSummary(services)
 export const summarizeApps = ({ services }: ClusterObjects): SidebarSummary => cachedAppSummary(services)
-export const summarizeNetworks = ({ networks }: ClusterObjects): SidebarSummary => toSummary(networks.length, [])
+export const summarizeNetworks = ({ networks }: ClusterObjects): SidebarSummary =>
+  toSummary(networks.length, [])
 
 const cachedNodeSummary = memoize(
-  (nodes: SummaryInput['nodes'], tasksByNode: SummaryInput['tasksByNode'], isBroken: boolean): SidebarSummary =>
+  (
+    nodes: SummaryInput['nodes'],
+    tasksByNode: SummaryInput['tasksByNode'],
+    isBroken: boolean,
+  ): SidebarSummary =>
     toSummary(nodes.length, [
       ...nodes.map((node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0)),
       ...(isBroken ? [{ status: 'bad', word: 'Packet loss' } as const] : []),

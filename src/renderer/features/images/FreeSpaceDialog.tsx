@@ -69,7 +69,9 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   const isScheduled = !options.volumes && later.trigger.values.kind !== 'now'
   const isAll = excluded.size === 0
   const ruleName = `Free space on ${isAll ? 'all nodes' : formatPlural(chosen.length, 'node')}`
-  const title = isScheduled ? ruleName : `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
+  const title = isScheduled
+    ? ruleName
+    : `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
   const { setTitle } = control
   useEffect(() => {
     setTitle(title)
@@ -194,7 +196,8 @@ function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesPr
       keepHours: options.keepHours,
     }
     const now = Date.parse(reading.asOf)
-    const goes = (some: PruneOptions): SpaceItem[] => planNodes(reading, some, now).flatMap((plan) => plan.goes)
+    const goes = (some: PruneOptions): SpaceItem[] =>
+      planNodes(reading, some, now).flatMap((plan) => plan.goes)
     const found = goes(all)
     const of = (kind: SpaceKind, items = found): SpaceItem[] => items.filter((each) => each.kind === kind)
     const certain = goes({ ...all, uncertain: false })

@@ -103,7 +103,12 @@ export function ImagesPage() {
       empty={<EmptyState title="No images">Nodes pull an image when a task first needs it.</EmptyState>}
     >
       {reading !== null && (
-        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="images" onRetry={again} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="images"
+          onRetry={again}
+        />
       )}
       {reading !== null && !isInitialLoad && <Footer reading={reading} isReading={isReading} newer={newer} />}
     </ListPage>
@@ -137,8 +142,8 @@ function Footer({ reading, isReading, newer }: FooterProps) {
   return (
     <div className={classes.foot}>
       <span>
-        {formatBytes(uniqueBytes)} of images, <b>{formatBytes(sum(spaces.map(({ imageBytes }) => imageBytes)))}</b>{' '}
-        on all nodes
+        {formatBytes(uniqueBytes)} of images,{' '}
+        <b>{formatBytes(sum(spaces.map(({ imageBytes }) => imageBytes)))}</b> on all nodes
       </span>
       {largest !== undefined && largest.bytes > 0 && (
         <span>
@@ -255,7 +260,12 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
             <span className={typography.faint}>{rollback}</span>
           )
         return (
-          <span title={[...users.slice(0, MAX_TOOLTIP_USERS), ...(users.length > MAX_TOOLTIP_USERS ? ['…'] : [])].join('\n')}>
+          <span
+            title={[
+              ...users.slice(0, MAX_TOOLTIP_USERS),
+              ...(users.length > MAX_TOOLTIP_USERS ? ['…'] : []),
+            ].join('\n')}
+          >
             {users.length > MAX_LINKED_USERS && `${formatCount(users.length)}: `}
             {users.slice(0, MAX_LINKED_USERS).map((name, index) => (
               <span key={name}>

@@ -17,7 +17,12 @@ export function useImages(connectionId: string, sizes = false): NodeScan<ImageIn
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),
     [connectionId, sizes],
   )
-  return useNodeScan({ connectionId, read, changedBy: 'image.', intervalMs: sizes ? null : REFRESH_INTERVAL_MS })
+  return useNodeScan({
+    connectionId,
+    read,
+    changedBy: 'image.',
+    intervalMs: sizes ? null : REFRESH_INTERVAL_MS,
+  })
 }
 
 /** By image name. Starts after all nodes have responded. The main process caches the results for a day. */

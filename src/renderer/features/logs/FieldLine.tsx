@@ -151,7 +151,6 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
 /** Returns the field as it appears in the line, such as `"status":400`. The value alone would match too much. */
 function findFieldText(text: string, name: string, value: string): string {
   const key = name.slice(name.lastIndexOf('.') + 1)
-  const literal = (part: string): string =>
-    toRegExp({ text: part, isRegex: false, matchCase: true }).source
+  const literal = (part: string): string => toRegExp({ text: part, isRegex: false, matchCase: true }).source
   return new RegExp(`"?${literal(key)}"?\\s*[:=]\\s*"?${literal(value)}"?`).exec(text)?.[0] ?? value
 }

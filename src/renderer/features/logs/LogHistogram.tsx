@@ -41,7 +41,10 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
   const binAt = (event: PointerEvent) => {
     const box = plot.current?.getBoundingClientRect()
     if (box === undefined || box.width === 0) return 0
-    return Math.min(BIN_COUNT - 1, Math.max(0, Math.floor(((event.clientX - box.left) / box.width) * BIN_COUNT)))
+    return Math.min(
+      BIN_COUNT - 1,
+      Math.max(0, Math.floor(((event.clientX - box.left) / box.width) * BIN_COUNT)),
+    )
   }
   const choose = (from: number, to: number) => {
     const a = data[Math.min(from, to)]
@@ -145,4 +148,5 @@ function indexes(data: readonly HistogramBin[], span: Span | null): { from: numb
   return from === -1 || to === -1 ? null : { from, to }
 }
 
-const total = ({ counts }: HistogramBin): number => SEGMENTS.reduce((sum, segment) => sum + counts[segment], 0)
+const total = ({ counts }: HistogramBin): number =>
+  SEGMENTS.reduce((sum, segment) => sum + counts[segment], 0)

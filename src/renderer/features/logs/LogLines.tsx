@@ -51,7 +51,8 @@ const END_THRESHOLD_PX = 24
 const PREVIEW_CHARS = 4_000
 const NO_HITS: Hits = []
 
-const isAtEnd = (viewport: HTMLElement): boolean => viewport.scrollHeight - viewport.scrollTop - viewport.clientHeight < END_THRESHOLD_PX
+const isAtEnd = (viewport: HTMLElement): boolean =>
+  viewport.scrollHeight - viewport.scrollTop - viewport.clientHeight < END_THRESHOLD_PX
 
 export function LogLines(props: LogLinesProps) {
   const { rows, columns, hits, current, scrollTarget, following, wrap, stamps, taskName, onAtEnd } = props
@@ -137,7 +138,9 @@ export function LogLines(props: LogLinesProps) {
         ? rows.findIndex((row) => row.line.key === scrollTarget.key)
         : rows.findIndex((row) => row.line.ms >= scrollTarget.ms)
     isUserScrolling.current = false
-    virtual.scrollToIndex(index < 0 ? rows.length - 1 : index, { align: 'key' in scrollTarget ? 'center' : 'start' })
+    virtual.scrollToIndex(index < 0 ? rows.length - 1 : index, {
+      align: 'key' in scrollTarget ? 'center' : 'start',
+    })
     // Runs once per scroll target.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [scrollTarget])

@@ -21,7 +21,13 @@ import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { LogLegend } from './LogLegend.tsx'
 import { LogLines, type ScrollTarget } from './LogLines.tsx'
 import { getRequiredLiterals } from './requiredLiterals.ts'
-import { allLines, DEFAULT_RANGE, DEFAULT_COMBINED_RANGE, formatHistoryRange, type LogRange } from './logRange.ts'
+import {
+  allLines,
+  DEFAULT_RANGE,
+  DEFAULT_COMBINED_RANGE,
+  formatHistoryRange,
+  type LogRange,
+} from './logRange.ts'
 import { formatFileTime, formatSpanTime } from './logTime.ts'
 import { levelNames, LogToolbar, type LogDisplay } from './LogToolbar.tsx'
 import { IncrementalView, formatLogDownload, type LogFilter } from './logView.ts'
@@ -476,7 +482,9 @@ function filterText(
   const parts = [
     ...(onlyHits ? ['only matching lines'] : []),
     ...(names.length === 0 ? [] : [`only ${formatList(names)}`]),
-    ...(span === null ? [] : [`${formatSpanTime(span.from, Date.now())} to ${formatSpanTime(span.to, span.from)}`]),
+    ...(span === null
+      ? []
+      : [`${formatSpanTime(span.from, Date.now())} to ${formatSpanTime(span.to, span.from)}`]),
   ]
   return `${formatCount(shown)} of ${formatPlural(all, 'line')}${parts.length === 0 ? '' : `: ${parts.join(', ')}`}`
 }
@@ -497,4 +505,7 @@ function traceHead(
 }
 
 const download = (name: string, text: string): void =>
-  saveFile(new Blob([text], { type: 'text/plain;charset=utf-8' }), `${name}-${formatFileTime(Date.now())}.log`)
+  saveFile(
+    new Blob([text], { type: 'text/plain;charset=utf-8' }),
+    `${name}-${formatFileTime(Date.now())}.log`,
+  )

@@ -36,7 +36,8 @@ export class IncrementalHistogram {
         index === bins - 1
           ? lines.length
           : binarySearch(from, lines.length, (line) => (lines[line]?.ms ?? 0) >= end)
-      const countOf = (kind: Kind): number => (this.#prefixSums[kind][to] ?? 0) - (this.#prefixSums[kind][from] ?? 0)
+      const countOf = (kind: Kind): number =>
+        (this.#prefixSums[kind][to] ?? 0) - (this.#prefixSums[kind][from] ?? 0)
       const counts = { error: countOf('error'), warn: countOf('warn'), hit: countOf('hit') }
       const rest = to - from - counts.error - counts.warn - counts.hit
       from = to

@@ -64,7 +64,8 @@ export function getErrorSignature(line: DisplayLine): string | null {
   return signature
 }
 
-const isErrorOrWarning = ({ level }: Pick<DisplayLine, 'level'>): boolean => level === 'error' || level === 'warn'
+const isErrorOrWarning = ({ level }: Pick<DisplayLine, 'level'>): boolean =>
+  level === 'error' || level === 'warn'
 
 function parse(line: DisplayLine): LineFields | null {
   const { text, cut } = line

@@ -18,7 +18,8 @@ describe('log timestamps', () => {
     expect(formatLineTime(at(19, 10) + 7, false)).toBe('10:00:00.007')
   })
 
-  it('have minute precision in file names', () => expect(formatFileTime(at(22, 7, 12, 59))).toBe('2026-12-22T0712'))
+  it('have minute precision in file names', () =>
+    expect(formatFileTime(at(22, 7, 12, 59))).toBe('2026-12-22T0712'))
 })
 
 describe('the axis', () => {

@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { IncrementalHistogram } from './incrementalHistogram.ts'
 import { LogBuffer, type DisplayLine } from './logBuffer.ts'
-import { selectLevel, IncrementalView, formatLogDownload, logView, splitHits, type LogFilter } from './logView.ts'
+import {
+  selectLevel,
+  IncrementalView,
+  formatLogDownload,
+  logView,
+  splitHits,
+  type LogFilter,
+} from './logView.ts'
 
 const all: LogFilter = {
   hits: new Map(),

@@ -127,7 +127,8 @@ export class IncrementalView {
     } else {
       if (trace.hidden) return
       trace.frames++
-      const fold = filter.foldTraces && trace.frames > VISIBLE_FRAMES && !filter.opened.has(trace.head) && !hit
+      const fold =
+        filter.foldTraces && trace.frames > VISIBLE_FRAMES && !filter.opened.has(trace.head) && !hit
       const row = rows[trace.row]
       if (fold && row !== undefined) {
         rows[trace.row] = { ...row, folded: row.folded + 1 }
@@ -173,7 +174,8 @@ export function formatLogDownload(
 }
 
 /** The text for copying or downloading, with a marker if the line was truncated. */
-export const getExportText = (line: DisplayLine): string => (line.cut ? line.text + truncationMarker : line.text)
+export const getExportText = (line: DisplayLine): string =>
+  line.cut ? line.text + truncationMarker : line.text
 
 export interface LinePart {
   readonly text: string

@@ -20,7 +20,10 @@ function toSearchableLiteral(text: string, matchCase: boolean): string {
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), '')
 }
 
-function fromAlternatives(alternatives: readonly AST.Alternative[], matchCase: boolean): readonly string[] | null {
+function fromAlternatives(
+  alternatives: readonly AST.Alternative[],
+  matchCase: boolean,
+): readonly string[] | null {
   const all = alternatives.map((each) => fromAlternative(each, matchCase))
   return all.includes(null) ? null : all.flatMap((each) => each ?? [])
 }
@@ -48,12 +51,16 @@ function fromElement(element: AST.Element, matchCase: boolean): readonly string[
   if (element.type === 'Group' || element.type === 'CapturingGroup')
     return fromAlternatives(element.alternatives, matchCase)
   if (element.type === 'Quantifier' && element.min > 0) return fromElement(element.element, matchCase)
-  if (element.type === 'Character') return [toSearchableLiteral(String.fromCodePoint(element.value), matchCase)]
+  if (element.type === 'Character')
+    return [toSearchableLiteral(String.fromCodePoint(element.value), matchCase)]
   return null
 }
 
 /** Prefers the set whose shortest literal is longer, because it filters out more lines. */
-function pickMoreSelective(a: readonly string[] | null, b: readonly string[] | null): readonly string[] | null {
+function pickMoreSelective(
+  a: readonly string[] | null,
+  b: readonly string[] | null,
+): readonly string[] | null {
   const shortest = (texts: readonly string[] | null): number =>
     texts === null ? 0 : Math.min(...texts.map((text) => text.length))
   return usableOrNull(shortest(b) > shortest(a) ? b : a)

@@ -63,7 +63,8 @@ export function NodeUsage({ nodeId, of, trend = false }: NodeUsageProps) {
   const age = useMetricAge(metrics, node?.at ?? null)
   const warnAt = useWarningThresholds(nodeId)
   const percent = node === undefined ? null : nodePercent(node, of)
-  if (node === undefined || percent === null) return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+  if (node === undefined || percent === null)
+    return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
   const level = age === null ? getUsageLevel(percent, warnAt[of]) : undefined
   return (
     <span className={classes.share}>
@@ -150,9 +151,14 @@ export function NodeNumber({
   const metrics = useMetrics()
   const node = metrics.nodes.get(nodeId)
   const value = node?.[of] ?? null
-  if (node === undefined || value === null) return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+  if (node === undefined || value === null)
+    return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
   return (
-    <MetricValue metrics={metrics} at={node.at} title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}>
+    <MetricValue
+      metrics={metrics}
+      at={node.at}
+      title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}
+    >
       {of === 'uptimeSeconds' ? formatSeconds(value).split(' ').slice(0, 2).join(' ') : formatRate(value)}
     </MetricValue>
   )

@@ -240,7 +240,8 @@ function Charts({
   )
 }
 
-const timeText = (at: number, reference: number): string => formatSpanTime(at, reference).replace(/:\d\d$/, '')
+const timeText = (at: number, reference: number): string =>
+  formatSpanTime(at, reference).replace(/:\d\d$/, '')
 
 /** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
 function nowText(chart: ChartView): string {

@@ -72,11 +72,16 @@ export function explainMissingNodeMetrics(nodeId: string, metrics: LiveMetrics):
   const error = metrics.missing.get(nodeId)
   if (error !== undefined) return `${error.message} ${error.hint}`
   return (
-    explainNoReading(metrics) ?? 'Docker does not report this metric. It is available for nodes connected over SSH.'
+    explainNoReading(metrics) ??
+    'Docker does not report this metric. It is available for nodes connected over SSH.'
   )
 }
 
-export function explainMissingTaskMetrics(running: number, nodeIds: readonly string[], metrics: LiveMetrics): string {
+export function explainMissingTaskMetrics(
+  running: number,
+  nodeIds: readonly string[],
+  metrics: LiveMetrics,
+): string {
   if (running === 0) return 'No tasks are running.'
   const error = nodeIds.map((id) => metrics.missing.get(id)).find((each) => each !== undefined)
   if (error !== undefined) return `${error.message} ${error.hint}`

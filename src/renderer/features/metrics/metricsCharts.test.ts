@@ -66,7 +66,10 @@ it("scales a node's charts to its capacity", () => {
   const gib = 2 ** 30
   const history = { memory: [line('', 4 * gib)], disk: [line('', 50 * gib)] }
   const overrides = { kind: 'node', isSum: true, memoryTotal: 16 * gib, diskTotal: 96 * gib } as const
-  expect([chart('memory', history, overrides).top, chart('disk', history, overrides).top]).toEqual([16 * gib, 96 * gib])
+  expect([chart('memory', history, overrides).top, chart('disk', history, overrides).top]).toEqual([
+    16 * gib,
+    96 * gib,
+  ])
 })
 
 it('shows failed and replaced tasks within the time range', () => {

@@ -143,7 +143,13 @@ interface ViewInput extends ChartSeries, Pick<ChartView, 'id' | 'title' | 'note'
   readonly bounds?: ChartView['bounds']
 }
 
-function view({ round = roundAxisMax, scaleText, capacity = null, bounds = [], ...drawn }: ViewInput): ChartView {
+function view({
+  round = roundAxisMax,
+  scaleText,
+  capacity = null,
+  bounds = [],
+  ...drawn
+}: ViewInput): ChartView {
   const highest = highestOf([...drawn.lines.map((line) => line.values), drawn.band?.highest ?? []])
   const bound = Math.max(0, ...bounds.map((each) => each.value))
   // Room for the limit's name above its line.
@@ -198,7 +204,11 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
 const lineColors = ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const
 
 /** Within a service, a task's label and color follow its slot, as in Logs. Otherwise they follow its index. */
-function getLineStyle(name: string, index: number, bySlot: boolean): Pick<ChartLine, 'short' | 'color' | 'dashed'> {
+function getLineStyle(
+  name: string,
+  index: number,
+  bySlot: boolean,
+): Pick<ChartLine, 'short' | 'color' | 'dashed'> {
   const slot = bySlot ? /\.(\d+)$/.exec(name)?.[1] : undefined
   const position = slot === undefined ? index : Number(slot) - 1
   return {

@@ -11,7 +11,9 @@ export function useMetricAge(metrics: LiveMetrics, at: string | null): string | 
   // The server's clock may differ from the browser's, so measure from when the latest reading arrived.
   const localTime = read === null || metrics.at === null ? null : metrics.receivedAt - (metrics.at - read)
   return useNowSelector((now) =>
-    localTime === null || now - localTime <= 3 * metrics.paceMs ? null : formatSeconds(rounded(now - localTime)),
+    localTime === null || now - localTime <= 3 * metrics.paceMs
+      ? null
+      : formatSeconds(rounded(now - localTime)),
   )
 }
 

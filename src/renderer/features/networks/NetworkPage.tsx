@@ -46,7 +46,9 @@ export function NetworkPage() {
   const shared = sharedNames(members, (each) => ids.get(each) ?? each).filter(
     ({ network }) => network === found.id,
   )
-  return <NetworkView key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
+  return (
+    <NetworkView key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
+  )
 }
 
 interface NetworkViewProps {

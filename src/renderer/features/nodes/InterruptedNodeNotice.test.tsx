@@ -2,7 +2,11 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { accessibilityFindings, renderCluster, threeManagers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  threeManagers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { InterruptedNodeNotice } from './InterruptedNodeNotice.tsx'
@@ -46,7 +50,11 @@ it('ignores drains that the user stopped, other nodes and backups', async () => 
   const view = renderCluster(<InterruptedNodeNotice connectionId="c1" node={node3} />)
   view.emitOperation({ ...interrupted, error: null })
   view.emitOperation({ ...interrupted, id: 'o2', target: { kind: 'node', id: 'n2', name: 'node2' } })
-  view.emitOperation({ ...interrupted, id: 'o3', action: { kind: 'swarm.backup', node: 'node3', consent: false } })
+  view.emitOperation({
+    ...interrupted,
+    id: 'o3',
+    action: { kind: 'swarm.backup', node: 'node3', consent: false },
+  })
   // Updates arrive in order, so once this one has appeared and disappeared, the earlier ones have been processed.
   view.emitOperation({ ...interrupted, id: 'o4' })
   expect(await screen.findByText(/Swarmdeck quit/)).toBeVisible()

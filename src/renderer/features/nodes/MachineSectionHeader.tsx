@@ -11,7 +11,13 @@ export interface MachineSectionHeaderProps {
   readonly isUnreachable: boolean
 }
 
-export function MachineSectionHeader({ id, title, refreshLabel, query, isUnreachable }: MachineSectionHeaderProps) {
+export function MachineSectionHeader({
+  id,
+  title,
+  refreshLabel,
+  query,
+  isUnreachable,
+}: MachineSectionHeaderProps) {
   return (
     <div className={classes.head}>
       <h2 id={id}>{title}</h2>

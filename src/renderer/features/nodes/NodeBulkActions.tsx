@@ -48,9 +48,7 @@ export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
 
 /** All buttons except Remove. */
 export function NodeButtons({ nodes }: NodeBulkActionsProps) {
-  const managers = useClusterSelect(
-    (state) => state.nodes.filter(({ role }) => role === 'manager').length,
-  )
+  const managers = useClusterSelect((state) => state.nodes.filter(({ role }) => role === 'manager').length)
   return (
     <>
       {order.map((availability) => {

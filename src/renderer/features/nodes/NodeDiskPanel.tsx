@@ -36,7 +36,13 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
   const { diskUsed = null, diskTotal = null } = useMetrics().nodes.get(node.id) ?? {}
   return (
     <section className={machine.section} aria-labelledby="node-disk">
-      <MachineSectionHeader id="node-disk" title="Disk" refreshLabel="Measure again" query={disk} isUnreachable={isDown} />
+      <MachineSectionHeader
+        id="node-disk"
+        title="Disk"
+        refreshLabel="Measure again"
+        query={disk}
+        isUnreachable={isDown}
+      />
       <p>
         {diskUsed !== null && diskTotal !== null
           ? `${formatBytes(diskUsed)} of ${formatBytes(diskTotal)} used. `
@@ -84,7 +90,12 @@ export function DiskUsage({ disk: { parts: categories, notes }, used, total }: D
   // Docker counts links and sparse files differently from the file system, so the remainder can be negative.
   const other = used === null ? 0 : Math.max(0, used - measured)
   const rows = [
-    ...categories.map(({ kind, bytes, largest }) => ({ kind: kind as string, word: categoryLabels[kind], bytes, largest })),
+    ...categories.map(({ kind, bytes, largest }) => ({
+      kind: kind as string,
+      word: categoryLabels[kind],
+      bytes,
+      largest,
+    })),
     ...(other > 0 ? [{ kind: 'other', word: 'Other files', bytes: other, largest: null }] : []),
   ]
   const scale = Math.max(total ?? 0, measured + other, 1)

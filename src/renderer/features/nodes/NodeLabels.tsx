@@ -19,7 +19,8 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
   const editedLabels = labelsOf(pairs)
   const isSame = sameLabels(editedLabels, from)
   const hasErrors = Object.keys(errors).length > 0
-  const disabledReason = isSame && !hasErrors ? 'No changes to save' : hasErrors ? 'Fix the invalid labels first' : null
+  const disabledReason =
+    isSame && !hasErrors ? 'No changes to save' : hasErrors ? 'Fix the invalid labels first' : null
   const save = () => act({ kind: 'node.labels', node: node.id, labels: editedLabels, from })
   return (
     <div className={classes.labels}>

@@ -51,7 +51,10 @@ function Cores({ perCore }: Pick<NodeMetrics, 'perCore'>) {
     <span className={classes.cores} role="img" aria-label={perCore.map(formatPercent).join(', ')}>
       {perCore.map((percent, index) => (
         <span key={index} title={`Core ${index + 1}: ${formatPercent(percent)}`}>
-          <i data-level={getUsageLevel(percent, BUSY_CORE_PERCENT)} style={{ height: `${Math.min(100, percent)}%` }} />
+          <i
+            data-level={getUsageLevel(percent, BUSY_CORE_PERCENT)}
+            style={{ height: `${Math.min(100, percent)}%` }}
+          />
         </span>
       ))}
     </span>

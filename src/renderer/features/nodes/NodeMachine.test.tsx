@@ -74,7 +74,11 @@ describe('a working connection', () => {
     ]
     renderTab(
       {},
-      { answers: { 'nodes.disk': () => ({ parts: categories, notes: ['Container logs: ops may not become root.'] }) } },
+      {
+        answers: {
+          'nodes.disk': () => ({ parts: categories, notes: ['Container logs: ops may not become root.'] }),
+        },
+      },
     )
     const disk = within(screen.getByRole('region', { name: 'Disk' }))
     expect(await disk.findByText('billing_db 14 GiB')).toBeVisible()

@@ -35,7 +35,13 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
   })
   return (
     <section className={classes.section} aria-labelledby="node-machine">
-      <MachineSectionHeader id="node-machine" title="Machine" refreshLabel="Refresh" query={machine} isUnreachable={isDown} />
+      <MachineSectionHeader
+        id="node-machine"
+        title="Machine"
+        refreshLabel="Refresh"
+        query={machine}
+        isUnreachable={isDown}
+      />
       {machine.data !== undefined && isDown ? (
         <p>
           Last read <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before

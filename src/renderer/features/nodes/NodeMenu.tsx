@@ -14,7 +14,14 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { toAvailabilityAction, toDrainAction, toRoleAction, toRemoveAction, getRemoveDisabledReason, getRoleDisabledReason } from './nodeHelpers.ts'
+import {
+  toAvailabilityAction,
+  toDrainAction,
+  toRoleAction,
+  toRemoveAction,
+  getRemoveDisabledReason,
+  getRoleDisabledReason,
+} from './nodeHelpers.ts'
 import classes from './NodeMenu.module.css'
 
 export interface NodeMenuProps {
@@ -43,11 +50,12 @@ export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
   const act = useActionDialog()
   const blocked = useBlocked()
   const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
-  const managers = useClusterSelect(
-    (state) => state.nodes.filter(({ role }) => role === 'manager').length,
-  )
+  const managers = useClusterSelect((state) => state.nodes.filter(({ role }) => role === 'manager').length)
   const { availability, role } = node
-  const disabledReasons = { role: getRoleDisabledReason([node], managers), removal: getRemoveDisabledReason([node], connected) }
+  const disabledReasons = {
+    role: getRoleDisabledReason([node], managers),
+    removal: getRemoveDisabledReason([node], connected),
+  }
   const item = (Icon: typeof IconDots, label: string, action: ActionInput, reason: string | null = null) => (
     <Menu.Item
       disabled={blocked !== null || reason !== null}
@@ -63,7 +71,9 @@ export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
     <>
       {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
       {!overflowOnly && availability !== 'drain' && item(IconTransferOut, 'Drain…', toDrainAction(node))}
-      {!overflowOnly && availability !== 'pause' && item(IconPlayerPause, 'Pause…', toAvailabilityAction(node, 'pause'))}
+      {!overflowOnly &&
+        availability !== 'pause' &&
+        item(IconPlayerPause, 'Pause…', toAvailabilityAction(node, 'pause'))}
       {!overflowOnly &&
         availability !== 'active' &&
         item(IconPlayerPlay, 'Activate…', toAvailabilityAction(node, 'active'))}

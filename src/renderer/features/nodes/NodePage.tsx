@@ -158,7 +158,11 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             label: 'Machine',
             command: link === null ? inspect : linkCommand(link),
             icon: (connectionStatus?.status === 'bad' || connectionStatus?.status === 'warn') && (
-              <StatusGlyph status={connectionStatus.status} size={13} label={`Connection: ${connectionStatus.word}`} />
+              <StatusGlyph
+                status={connectionStatus.status}
+                size={13}
+                label={`Connection: ${connectionStatus.word}`}
+              />
             ),
             content: <NodeMachine connectionId={connectionId} node={node} links={nodeLinks} />,
           },

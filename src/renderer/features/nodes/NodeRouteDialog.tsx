@@ -72,7 +72,11 @@ export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRoute
 }
 
 /** Uses the existing custom route, or else the cluster's SSH settings with the node's address. */
-function initialForm(custom: Endpoint | null, connection: Connection | null, node: SwarmNode): ConnectionForm {
+function initialForm(
+  custom: Endpoint | null,
+  connection: Connection | null,
+  node: SwarmNode,
+): ConnectionForm {
   const base = { name: node.hostname, readOnly: false }
   if (custom !== null) return formOf({ ...base, endpoint: custom })
   const form =

@@ -88,7 +88,13 @@ export function NodesPage() {
         const tasks = activeTasksOf(tasksByNode.get(node.id) ?? noTasks)
         const link = links?.get(node.id) ?? null
         const problem = problems.find((each) => each.link?.id === node.id) ?? null
-        return { node, tasks, link, strain: problem, running: tasks.filter((task) => task.phase === 'running').length }
+        return {
+          node,
+          tasks,
+          link,
+          strain: problem,
+          running: tasks.filter((task) => task.phase === 'running').length,
+        }
       }),
     [nodes, tasksByNode, links, problems],
   )

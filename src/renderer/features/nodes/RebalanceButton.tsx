@@ -32,7 +32,11 @@ export function RebalanceButton() {
   }
   const blocked = useBlocked()
   return (
-    <ToolButton label="Rebalance" reason={blocked ?? (isBalanced ? balancedMessage : null)} onClick={rebalance}>
+    <ToolButton
+      label="Rebalance"
+      reason={blocked ?? (isBalanced ? balancedMessage : null)}
+      onClick={rebalance}
+    >
       <IconScale size={16} stroke={1.6} aria-hidden />
     </ToolButton>
   )

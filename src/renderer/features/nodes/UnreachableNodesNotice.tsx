@@ -20,7 +20,12 @@ export interface UnreachableNodesNoticeProps {
 const isShareHang = (error: NodeReadStatus['error']): boolean => error?.code === 'volume.mountFailed'
 
 /** Renders nothing if every node responded. */
-export function UnreachableNodesNotice({ connectionId, nodes, subject, onRetry }: UnreachableNodesNoticeProps) {
+export function UnreachableNodesNotice({
+  connectionId,
+  nodes,
+  subject,
+  onRetry,
+}: UnreachableNodesNoticeProps) {
   const missing = nodes.filter(({ state }) => state === 'failed')
   const [open, setOpen] = useState(false)
   if (missing.length === 0) return null
@@ -30,8 +35,8 @@ export function UnreachableNodesNotice({ connectionId, nodes, subject, onRetry }
       <StatusGlyph status="warn" size={14} />
       <div className={classes.missingWords}>
         <b>
-          {missing.length} of {formatPlural(nodes.length, 'node')} could not be queried, so their {subject} are
-          not shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
+          {missing.length} of {formatPlural(nodes.length, 'node')} could not be queried, so their {subject}{' '}
+          are not shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
         </b>
         {!isCollapsed && (
           <ul>

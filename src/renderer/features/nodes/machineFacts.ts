@@ -63,7 +63,11 @@ function clockFact(offsetMs: number | null): MachineFact {
   const skewMs = Math.abs(offsetMs)
   if (skewMs < 500) return fact('Clock', 'In sync')
   const amount = skewMs < 10_000 ? `${Math.round(skewMs / 100) / 10} s` : formatSeconds(skewMs / 1000)
-  return fact('Clock', `${amount} ${offsetMs > 0 ? 'ahead of' : 'behind'} this computer`, skewMs >= MAX_CLOCK_SKEW_MS)
+  return fact(
+    'Clock',
+    `${amount} ${offsetMs > 0 ? 'ahead of' : 'behind'} this computer`,
+    skewMs >= MAX_CLOCK_SKEW_MS,
+  )
 }
 
 const pluginKinds: Readonly<Record<string, string>> = {

@@ -213,7 +213,8 @@ export function nodeReason(row: NodeRow): RowReason | null {
   const { kind, text, because, action, link } = row.problem
   const summary =
     link === null ? text : text.replace(`${link.name} has `, '').replace(`${link.name} gets`, 'Gets')
-  if (kind === 'networkBroken') return { status: 'bad', text: <LostPackets text={summary} because={because} /> }
+  if (kind === 'networkBroken')
+    return { status: 'bad', text: <LostPackets text={summary} because={because} /> }
   return {
     status: 'warn',
     text: (

@@ -11,7 +11,11 @@ export const formatNoTasks = ({ state }: Pick<SwarmNode, 'state'>): string =>
 export const formatRole = (node: Pick<SwarmNode, 'role' | 'manager'>): 'Leader' | 'Manager' | 'Worker' =>
   node.manager?.leader === true ? 'Leader' : node.role === 'manager' ? 'Manager' : 'Worker'
 
-const availabilityLabels: Readonly<Record<Availability, string>> = { active: 'Active', pause: 'Paused', drain: 'Drained' }
+const availabilityLabels: Readonly<Record<Availability, string>> = {
+  active: 'Active',
+  pause: 'Paused',
+  drain: 'Drained',
+}
 export const formatAvailability = (availability: Availability): string => availabilityLabels[availability]
 
 export const availabilityVerbs: Readonly<Record<Availability, string>> = {
@@ -54,7 +58,10 @@ export function getRoleDisabledReason(nodes: readonly SwarmNode[], managers: num
   return first?.role === 'manager' && managers === 1 ? 'It is the only manager' : null
 }
 
-export function getRemoveDisabledReason(nodes: readonly SwarmNode[], connectedNodeId: string | null): string | null {
+export function getRemoveDisabledReason(
+  nodes: readonly SwarmNode[],
+  connectedNodeId: string | null,
+): string | null {
   const connectedNode = nodes.find(({ id }) => id === connectedNodeId)
   if (connectedNode !== undefined)
     return `Swarmdeck is connected through ${connectedNode.hostname}. Connect to another manager to remove it`

@@ -6,7 +6,10 @@ import { provisionalTitle } from '../actions/actionLabels.ts'
 type NodeAction = Extract<ActionInput, { readonly node: string }>
 
 /** For example `Remove node3`. */
-export function useNodeActionTitle(connectionId: string, actions: readonly [NodeAction, ...NodeAction[]]): string {
+export function useNodeActionTitle(
+  connectionId: string,
+  actions: readonly [NodeAction, ...NodeAction[]],
+): string {
   const state = useClusterSnapshots().find(({ connection }) => connection.id === connectionId)
   const withHostname = (action: NodeAction): NodeAction => ({
     ...action,

@@ -15,7 +15,13 @@ import { notifyError } from '../connections/notifyError.ts'
 import { wasInterrupted } from './retryAction.ts'
 import { OperationList } from './OperationList.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
-import { selectForStrip, operationStatus, formatCurrentStep, getDeployedUrl, getElapsedSeconds } from './operationStatus.ts'
+import {
+  selectForStrip,
+  operationStatus,
+  formatCurrentStep,
+  getDeployedUrl,
+  getElapsedSeconds,
+} from './operationStatus.ts'
 import classes from './Operations.module.css'
 
 export function OperationsTray() {

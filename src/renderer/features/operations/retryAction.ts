@@ -3,7 +3,8 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 
 /** Whether Swarmdeck exited during the operation. It is listed after the restart, so that the user can decide. */
-export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean => error?.details?.['cutOff'] === true
+export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>
+  error?.details?.['cutOff'] === true
 
 /**
  * Null if the operation succeeded, or if it must be restarted from its own page. The returned actions check

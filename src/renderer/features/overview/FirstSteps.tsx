@@ -64,7 +64,13 @@ export function FirstSteps({ picture: state }: { readonly picture: ClusterSnapsh
   )
 }
 
-function SampleStep({ service, picture: state }: { readonly service: Service; readonly picture: ClusterSnapshot }) {
+function SampleStep({
+  service,
+  picture: state,
+}: {
+  readonly service: Service
+  readonly picture: ClusterSnapshot
+}) {
   const [port] = service.ports
   const at = port === undefined ? null : portAddress(port, state.nodes)
   const { status, word } = serviceStatus(service)

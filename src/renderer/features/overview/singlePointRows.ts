@@ -17,7 +17,10 @@ const isOneReplica = ({ causes }: SinglePoint): boolean => causes.every(({ kind 
 const MAX_NAMES = 5
 
 /** @param isExpanded gives every service its own row */
-export function toSinglePointRows(points: readonly SinglePoint[], isExpanded: boolean): readonly SinglePointRow[] {
+export function toSinglePointRows(
+  points: readonly SinglePoint[],
+  isExpanded: boolean,
+): readonly SinglePointRow[] {
   const singleReplica = points.filter(isOneReplica)
   if (isExpanded || singleReplica.length < 3) return points.map(rowOf)
   const names = singleReplica.flatMap(({ service }) => service?.name ?? [])

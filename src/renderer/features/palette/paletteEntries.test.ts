@@ -17,7 +17,11 @@ const createState = (id: string, readOnly = false): PaletteClusterState => ({
   connection: connection({ id, name: id, readOnly }),
   problem: null,
 })
-const find = (query: string, states = [createState('prod'), createState('lab')], currentId: string | null = 'lab') =>
+const find = (
+  query: string,
+  states = [createState('prod'), createState('lab')],
+  currentId: string | null = 'lab',
+) =>
   paletteEntries(
     states,
     states.map((each) => each.connection),
@@ -133,9 +137,9 @@ describe('the palette', () => {
   })
 
   test('offers no action on a read-only connection', () => {
-    expect(find('restart api', [createState('lab', true)]).filter((entry) => entry.effect.kind === 'act')).toEqual(
-      [],
-    )
+    expect(
+      find('restart api', [createState('lab', true)]).filter((entry) => entry.effect.kind === 'act'),
+    ).toEqual([])
   })
 })
 

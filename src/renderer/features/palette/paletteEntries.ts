@@ -8,7 +8,14 @@ import { address } from '../../api/addresses.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import { commandKey } from '../frame/shortcuts.ts'
-import { isMistyped, findFuzzyMatches, MAX_RESULTS, findMatches, type Searchable, type SearchMatch } from './search.ts'
+import {
+  isMistyped,
+  findFuzzyMatches,
+  MAX_RESULTS,
+  findMatches,
+  type Searchable,
+  type SearchMatch,
+} from './search.ts'
 import { pageButtons } from './pageButtons.ts'
 import { canOpenPage } from '../people/useStackScope.ts'
 
@@ -189,7 +196,12 @@ const stackNames = memoize((services: readonly Service[]) =>
 
 type Find = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
 
-function addObjectEntries(state: PaletteClusterState, find: Find, words: readonly string[], offer: AddEntry): void {
+function addObjectEntries(
+  state: PaletteClusterState,
+  find: Find,
+  words: readonly string[],
+  offer: AddEntry,
+): void {
   const { connection, services, nodes, networks, tasksByNode } = state
   const { id } = connection
   const addMatches = <T>(
@@ -354,7 +366,14 @@ function addActionEntries(state: PaletteClusterState, words: readonly string[], 
   const add = (label: string, effect: PaletteEffect, { rest, distance }: VerbMatch, key?: string): void => {
     // A verb with a target is unambiguous. A lone verb prefix ranks lower, because it may be the start of a name.
     const isMatch = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
-    const entry = { id: `${label} ${connectionId}`, group: actionsGroup, label, note, status: null, deed: effect }
+    const entry = {
+      id: `${label} ${connectionId}`,
+      group: actionsGroup,
+      label,
+      note,
+      status: null,
+      deed: effect,
+    }
     addEntry(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isMatch ? 0 : 2))
   }
   for (const { label, keywords, key, needsWriteAccess, stack, service, node } of pageVerbs) {
@@ -368,10 +387,12 @@ function addActionEntries(state: PaletteClusterState, words: readonly string[], 
         distance,
         open: () => open(item.label, stack?.(connectionId, item.value) ?? ''),
       })),
-      ...(service === undefined ? [] : findMatches(serviceNames(services), rest)).map(({ item, distance }) => ({
-        distance,
-        open: () => open(item.label, service?.(connectionId, item.label) ?? '', key),
-      })),
+      ...(service === undefined ? [] : findMatches(serviceNames(services), rest)).map(
+        ({ item, distance }) => ({
+          distance,
+          open: () => open(item.label, service?.(connectionId, item.label) ?? '', key),
+        }),
+      ),
       ...(node === undefined ? [] : findMatches(nodeNames(nodes), rest)).map(({ item, distance }) => ({
         distance,
         open: () => open(item.label, node?.(connectionId, item.value.id) ?? ''),
@@ -472,7 +493,10 @@ function pageEntries({ id, name: note, readOnly }: Connection): readonly StaticE
   const pageEntry = (label: string, to: string, keywords = ''): StaticEntry =>
     toStaticEntry({ id: `place ${to}`, group: 'Pages', label, note, effect: { kind: 'open', to } }, keywords)
   const creation = (label: string, to: string, keywords: string): StaticEntry =>
-    toStaticEntry({ id: `create ${to}`, group: actionsGroup, label, note, effect: { kind: 'open', to } }, keywords)
+    toStaticEntry(
+      { id: `create ${to}`, group: actionsGroup, label, note, effect: { kind: 'open', to } },
+      keywords,
+    )
   return [
     ...(readOnly
       ? []
@@ -498,7 +522,10 @@ function pageEntries({ id, name: note, readOnly }: Connection): readonly StaticE
         const to = page(id)
         const effect: PaletteEffect =
           buttonLabel === undefined ? { kind: 'open', to } : { kind: 'press', to, button: buttonLabel }
-        return toStaticEntry({ id: `button ${id} ${label}`, group: actionsGroup, label, note, effect }, keywords)
+        return toStaticEntry(
+          { id: `button ${id} ${label}`, group: actionsGroup, label, note, effect },
+          keywords,
+        )
       }),
     pageEntry('Overview', address.overview(id)),
     pageEntry('Topology', address.topology(id)),

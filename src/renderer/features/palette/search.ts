@@ -33,7 +33,9 @@ export function findMatches<T extends Searchable>(
     const bucket = found[distanceOf(words, query, item) ?? TYPO_DISTANCE]
     if (bucket !== undefined && bucket.length < MAX_RESULTS && isEligible(item)) bucket.push(item)
   }
-  return found.flatMap((bucket, distance) => bucket.map((item) => ({ thing: item, distance }))).slice(0, MAX_RESULTS)
+  return found
+    .flatMap((bucket, distance) => bucket.map((item) => ({ thing: item, distance })))
+    .slice(0, MAX_RESULTS)
 }
 
 /** A fallback that tolerates typos, so that `shp api` finds `shop_api`. */
@@ -44,7 +46,9 @@ export function findFuzzyMatches<T extends Searchable>(
   const found: SearchMatch<T>[] = []
   for (const item of items) {
     const segments = item.name.split(/[^\p{L}\p{N}]+/u)
-    if (words.every((word) => segments.some((segment) => segment.startsWith(word) || isMistyped(word, segment))))
+    if (
+      words.every((word) => segments.some((segment) => segment.startsWith(word) || isMistyped(word, segment)))
+    )
       found.push({ item, distance: TYPO_DISTANCE })
     if (found.length === MAX_RESULTS) break
   }

@@ -83,7 +83,9 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
             data={role.options.map((value) => ({ value, label: roleNames[value] }))}
           />
           <p className={classes.about}>
-            {selectedRole === 'operator' && stacks.length > 0 ? stackOperatorDescription : roleDescriptions[selectedRole]}
+            {selectedRole === 'operator' && stacks.length > 0
+              ? stackOperatorDescription
+              : roleDescriptions[selectedRole]}
           </p>
         </div>
         <MultiSelect

@@ -25,7 +25,9 @@ const person = (overrides: Partial<Person>): Person => ({
 it('offers to revoke other people’s tokens and flags unused ones', async () => {
   const start = person({ id: 'start', name: 'ada', role: 'admin', isYou: true, isStart: true })
   const old = person({ id: 'p2', name: 'old-jenkins', createdAt: '2020-01-01T00:00:00.000Z' })
-  renderCluster(<PeoplePanel onNew={vi.fn()} />, { answers: { 'people.list': () => [start, person({}), old] } })
+  renderCluster(<PeoplePanel onNew={vi.fn()} />, {
+    answers: { 'people.list': () => [start, person({}), old] },
+  })
   const [, own, mia, jenkins] = await screen.findAllByRole('row')
   expect(own).toHaveTextContent('adaAdminall clusters and settings')
   expect(own === undefined ? [] : within(own).queryAllByRole('button')).toEqual([])

@@ -9,7 +9,8 @@ export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
 /** Why cluster-wide controls are disabled for this token, or null if they are not. */
-export const useStacksBlock = (): string | null => (useStackScope() === null ? null : allStacksRequiredMessage)
+export const useStacksBlock = (): string | null =>
+  useStackScope() === null ? null : allStacksRequiredMessage
 
 const allowedRoutes = [
   '',

@@ -228,8 +228,8 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
     <Panel title="Versions" count={versions.length} flush>
       {used.length > 1 && (
         <p className={classes.split}>
-          <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation was
-          interrupted, or someone changed a service. Unless this is intentional, move all services to one
+          <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation
+          was interrupted, or someone changed a service. Unless this is intentional, move all services to one
           version.
         </p>
       )}

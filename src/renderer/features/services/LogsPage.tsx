@@ -16,7 +16,9 @@ const MAX_SERVICES = 40
 export function LogsPage() {
   const { connection, services } = useCluster()
   const [params, setParams] = useSearchParams()
-  const selected = services.filter((service) => params.getAll('service').includes(service.name)).slice(0, MAX_SERVICES)
+  const selected = services
+    .filter((service) => params.getAll('service').includes(service.name))
+    .slice(0, MAX_SERVICES)
   return (
     <DetailPage
       head={

@@ -53,7 +53,9 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
         ]}
       />
       {hiddenCount > 0 && (
-        <p className={classes.more}>{formatPlural(hiddenCount, 'more node')} with at least as many failed rules</p>
+        <p className={classes.more}>
+          {formatPlural(hiddenCount, 'more node')} with at least as many failed rules
+        </p>
       )}
     </div>
   )

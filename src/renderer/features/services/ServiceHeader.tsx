@@ -71,7 +71,10 @@ export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
           <ActionButton action={toImageAction(service)} icon={<IconTag size={15} stroke={1.6} aria-hidden />}>
             Change image
           </ActionButton>
-          <ActionButton action={toRestartAction(service)} icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}>
+          <ActionButton
+            action={toRestartAction(service)}
+            icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
+          >
             Restart
           </ActionButton>
           <ActionButton

@@ -48,7 +48,8 @@ function Detail({ service, connectionId }: DetailProps) {
   const tab: Tab = tabs.find((each) => each === params['tab']) ?? 'tasks'
   const [showStopped, setShowStopped] = useState(false)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
-  const shownTasks = tasks === null ? null : showStopped ? tasks.length : tasks.length - findReplacedTasks(tasks).size
+  const shownTasks =
+    tasks === null ? null : showStopped ? tasks.length : tasks.length - findReplacedTasks(tasks).size
   const tabHref = (name: string) =>
     address.service(connectionId, service.name, name === 'tasks' ? undefined : name)
   return (

@@ -29,7 +29,12 @@ export function ServicesPage() {
   const isReadOnly = useBlocked() !== null
   const columns = useMemo(
     () =>
-      serviceColumns(connection.id, true, settled, isReadOnly ? undefined : (service) => act(toScaleAction(service))),
+      serviceColumns(
+        connection.id,
+        true,
+        settled,
+        isReadOnly ? undefined : (service) => act(toScaleAction(service)),
+      ),
     [connection.id, settled, isReadOnly, act],
   )
   const facets = useMemo(() => serviceFacets({ tasksByService, nodesById }), [tasksByService, nodesById])

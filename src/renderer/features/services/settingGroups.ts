@@ -2,7 +2,12 @@
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { isSameValue } from '../../../shared/services/serviceSettings.ts'
 import { settingKinds } from '../../../shared/services/settingKinds.ts'
-import { fieldsInSection, getSettingRow, type SettingSection, type SingleField } from '../../../shared/services/settings.ts'
+import {
+  fieldsInSection,
+  getSettingRow,
+  type SettingSection,
+  type SingleField,
+} from '../../../shared/services/settings.ts'
 import { serviceSpecRecord, type ServiceSpecRecord } from './serviceSpecRecord.ts'
 
 export interface Setting {
@@ -61,7 +66,9 @@ function settingOf(spec: unknown, field: SingleField): readonly Setting[] {
   const isSet = settingKinds[row.kind].schema.safeParse(value).success && !isSameValue(value, null)
   if (!isSet) return []
   const formatted =
-    row.kind === 'choice' ? (row.choices[textOf(value)] ?? textOf(value)) : settingKinds[row.kind].shown(value)
+    row.kind === 'choice'
+      ? (row.choices[textOf(value)] ?? textOf(value))
+      : settingKinds[row.kind].shown(value)
   return [
     {
       label: row.label,

@@ -49,7 +49,10 @@ export const findDepartedNodes = (health: ClusterHealth | null): ReadonlySet<str
  * A node's containers are removed when it leaves the swarm, but the last reported state of its tasks is still
  * `running`.
  */
-export function markDepartedTasksStopped(tasks: readonly Task[], health: ClusterHealth | null): readonly Task[] {
+export function markDepartedTasksStopped(
+  tasks: readonly Task[],
+  health: ClusterHealth | null,
+): readonly Task[] {
   const departed = findDepartedNodes(health)
   if (departed.size === 0) return tasks
   return tasks.map((task) =>

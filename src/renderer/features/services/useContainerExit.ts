@@ -62,7 +62,12 @@ export function useContainerExit(service: Service, tasks: readonly Task[] | null
         ? null
         : {
             limit,
-            remedy: suggestMemoryLimit(service.name, limit, history.data?.memory ?? [], getFreeMemory(metrics, names)),
+            remedy: suggestMemoryLimit(
+              service.name,
+              limit,
+              history.data?.memory ?? [],
+              getFreeMemory(metrics, names),
+            ),
           },
   }
 }

@@ -55,7 +55,11 @@ export function RegistriesPanel() {
       {(logins.data?.length ?? 0) > 0 && (
         <ul className={classes.registries} aria-label="Registry credentials">
           {logins.data?.map((login) => (
-            <CredentialsRow key={`${login.source} ${login.server} ${login.from}`} login={login} clusters={clusters} />
+            <CredentialsRow
+              key={`${login.source} ${login.server} ${login.from}`}
+              login={login}
+              clusters={clusters}
+            />
           ))}
         </ul>
       )}
@@ -73,7 +77,13 @@ const openLogin = (clusters: readonly ClusterRef[], login?: RegistryLogin): void
     />
   ))
 
-function CredentialsRow({ login, clusters }: { readonly login: RegistryLogin; readonly clusters: readonly ClusterRef[] }) {
+function CredentialsRow({
+  login,
+  clusters,
+}: {
+  readonly login: RegistryLogin
+  readonly clusters: readonly ClusterRef[]
+}) {
   const client = useClient()
   const [first] = clusters
   const [testResult, setTestResult] = useState<string | null>(null)
@@ -92,7 +102,9 @@ function CredentialsRow({ login, clusters }: { readonly login: RegistryLogin; re
         <div className={classes.registryText}>
           <strong>{server === '' ? `Credential helper ${login.from}` : server}</strong>
           <span>
-            {login.trouble === null ? describeCredentials(login) : `Could not read credentials: ${login.trouble}`}
+            {login.trouble === null
+              ? describeCredentials(login)
+              : `Could not read credentials: ${login.trouble}`}
           </span>
         </div>
         {login.trouble !== null && <StatusLabel status="warn">Not usable</StatusLabel>}

@@ -15,7 +15,13 @@ export interface CollapsiblePanelProps {
   readonly children: ReactNode
 }
 
-export function CollapsiblePanel({ title, summary, forceOpen = false, notice, children }: CollapsiblePanelProps) {
+export function CollapsiblePanel({
+  title,
+  summary,
+  forceOpen = false,
+  notice,
+  children,
+}: CollapsiblePanelProps) {
   const id = useId()
   const [wantsOpen, setOpen] = useState(false)
   const isOpen = wantsOpen || forceOpen

@@ -68,7 +68,12 @@ function LoadedSetup({ store, state, setup }: LoadedSetupProps) {
   if (setup.state === 'done') return <FinishedSetup setup={setup} />
   const page = pageOf(setup, requestedStep)
   if (page !== requestedStep) return <Navigate to={address.setup(setup.id, page)} replace />
-  const contextValue: SetupContextValue = { setup, names, change: store.change, waitForSave: store.waitForSave }
+  const contextValue: SetupContextValue = {
+    setup,
+    names,
+    change: store.change,
+    waitForSave: store.waitForSave,
+  }
   return (
     <SetupContext value={contextValue}>
       <SetupFrame state={state} onRetry={store.retry} page={page}>

@@ -44,7 +44,8 @@ export function checkHeadline(
       ? 'Swarmdeck applies the selected fixes, then creates the swarm. Deselect any that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
       : 'Swarmdeck applies the selected fixes, then adds the servers. Deselect any that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
   const headline = (title: string): Headline => ({ title, description: sentence })
-  const checked = checkedCount === 0 ? '' : total === 1 ? 'Server checked.' : `${checkedCount} of ${total} servers checked.`
+  const checked =
+    checkedCount === 0 ? '' : total === 1 ? 'Server checked.' : `${checkedCount} of ${total} servers checked.`
   if (requiredInput !== null) return headline(`${checked} ${requiredInput} to continue.`.trim())
   if (isChecking) return headline(checkedCount === 0 ? `Checking ${formatPlural(total, 'server')}.` : checked)
   if (isProbing) return headline('Testing connectivity between the servers.')
@@ -73,7 +74,8 @@ export function runHeadline({ state, kind, choices }: Setup, operation: Operatio
     const verb = isUndoing ? 'Undoing the setup of' : kind === 'new' ? 'Setting up' : 'Adding servers to'
     return {
       title: `${verb} ${choices.name}${steps.length === 0 ? '' : `: ${done} of ${steps.length} steps done`}.`,
-      description: 'This continues if you leave the page. You can follow its progress in the bar at the bottom.',
+      description:
+        'This continues if you leave the page. You can follow its progress in the bar at the bottom.',
     }
   }
   return {

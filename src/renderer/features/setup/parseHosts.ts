@@ -59,7 +59,9 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
     const { name, settings } = inventory
     const port = settings.get('port')
     const hostText = settings.get('host') ?? name
-    const target = parseTarget(port === undefined || hostText.includes(':') ? hostText : `${hostText}:${port}`)
+    const target = parseTarget(
+      port === undefined || hostText.includes(':') ? hostText : `${hostText}:${port}`,
+    )
     if (typeof target === 'string') return target
     const user = target.user ?? settings.get('user') ?? null
     return [{ ...target, user, line, keyPath: settings.get('private_key_file') ?? null, jump: [] }]

@@ -63,7 +63,11 @@ export function summarizeManagers(
         : `Tolerates ${tolerated} manager failures`
   if (total === 1)
     return machines < 3
-      ? summary('idle', 'One manager', 'If it goes down, services keep running but you cannot change anything.')
+      ? summary(
+          'idle',
+          'One manager',
+          'If it goes down, services keep running but you cannot change anything.',
+        )
       : summary(
           'warn',
           title,

@@ -31,7 +31,11 @@ export interface SetupStore extends LiveValue<SetupStoreState> {
   readonly retry: () => void
 }
 
-export function createSetupStore(client: Client, transport: LiveValue<TransportStatus>, id: string): SetupStore {
+export function createSetupStore(
+  client: Client,
+  transport: LiveValue<TransportStatus>,
+  id: string,
+): SetupStore {
   const value = liveValue<SetupStoreState>({ setup: null, error: null, saving: 'saved', saveError: null })
   let stored: Setup | null = null
   let pending: ChoicesPatch | null = null
@@ -39,7 +43,8 @@ export function createSetupStore(client: Client, transport: LiveValue<TransportS
   let sending: Promise<void> | null = null
 
   const publish = (patch: Partial<SetupStoreState> = {}) => {
-    const setup = stored === null ? null : { ...stored, choices: { ...stored.choices, ...inFlight, ...pending } }
+    const setup =
+      stored === null ? null : { ...stored, choices: { ...stored.choices, ...inFlight, ...pending } }
     value.set({ ...value.get(), ...patch, setup })
   }
   const accept = (setup: Setup) => {

@@ -19,7 +19,9 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const client = useClient()
   const services = useClusterSelect((state) => state.services)
   // Part of the query key, so that any change to one of the stack's services triggers a refetch.
-  const serviceVersions = services.flatMap((each) => (each.stack === stack ? [`${each.name} ${each.updatedAt}`] : []))
+  const serviceVersions = services.flatMap((each) =>
+    each.stack === stack ? [`${each.name} ${each.updatedAt}`] : [],
+  )
   const { data } = useQuery({
     queryKey: ['c', connectionId, 'stackDrift', stack, serviceVersions.toSorted().join()],
     queryFn: ({ signal }) => client.stacks.drift({ connectionId, stack }, { signal }),

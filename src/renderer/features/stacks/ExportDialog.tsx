@@ -23,7 +23,13 @@ export function openExport(target: ExportTarget): void {
   openDialog(`${name} as a stack file`, ({ close }) => <ExportDialog wanted={target} onClose={close} />, 720)
 }
 
-function ExportDialog({ wanted: target, onClose }: { readonly wanted: ExportTarget; readonly onClose: () => void }) {
+function ExportDialog({
+  wanted: target,
+  onClose,
+}: {
+  readonly wanted: ExportTarget
+  readonly onClose: () => void
+}) {
   const client = useClient()
   const query = useQuery({
     queryKey: ['c', target.connectionId, 'export', target.stack, target.service],
@@ -61,7 +67,9 @@ function ExportDialog({ wanted: target, onClose }: { readonly wanted: ExportTarg
         </>
       )}
       <div className={classes.exportFoot}>
-        {composeFile !== undefined && <CopyButton text={composeFile.text} label="Copy" variant="text" size="sm" />}
+        {composeFile !== undefined && (
+          <CopyButton text={composeFile.text} label="Copy" variant="text" size="sm" />
+        )}
         <Button variant="default" size="md" onClick={onClose} data-autofocus>
           Close
         </Button>
@@ -82,4 +90,7 @@ function ExportDialog({ wanted: target, onClose }: { readonly wanted: ExportTarg
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 const save = ({ encoding, text }: StackFile, name: string): void =>
-  saveFile(new Blob([encoding === 'utf8' ? text : decodeBase64(text)], { type: 'application/octet-stream' }), name)
+  saveFile(
+    new Blob([encoding === 'utf8' ? text : decodeBase64(text)], { type: 'application/octet-stream' }),
+    name,
+  )

@@ -204,7 +204,13 @@ function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
   )
 }
 
-function DeployInProgressNotice({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
+function DeployInProgressNotice({
+  connectionId,
+  stack,
+}: {
+  readonly connectionId: string
+  readonly stack: string
+}) {
   const deploy = useOperations().find(
     (each) =>
       each.connectionId === connectionId &&

@@ -16,7 +16,10 @@ import type { StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
 /** @param sortMetrics the values used to sort the metric columns */
-export function stackColumns(connectionId: string, sortMetrics: ThrottledMetrics): readonly Column<StackRow>[] {
+export function stackColumns(
+  connectionId: string,
+  sortMetrics: ThrottledMetrics,
+): readonly Column<StackRow>[] {
   return [
     {
       id: 'status',

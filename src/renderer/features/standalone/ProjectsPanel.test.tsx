@@ -4,7 +4,11 @@ import { describe, expect, it } from 'vitest'
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { ProjectsPanel } from './ProjectsPanel.tsx'

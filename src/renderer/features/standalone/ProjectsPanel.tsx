@@ -161,7 +161,9 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
           {
             label: 'Status',
             render: (each) => (
-              <StatusLabel status={statusOf(each)}>{each.status === '' ? each.state : each.status}</StatusLabel>
+              <StatusLabel status={statusOf(each)}>
+                {each.status === '' ? each.state : each.status}
+              </StatusLabel>
             ),
           },
           { label: 'Service', render: (each) => each.service },

@@ -55,7 +55,9 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
   const hasFolder = folder !== null && folder !== ''
   const createFolder = hasFolder && mayCreate
   const share =
-    profile === null ? {} : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
+    profile === null
+      ? {}
+      : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
   const options = hasFolder
     ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
     : share

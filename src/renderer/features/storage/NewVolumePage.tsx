@@ -53,7 +53,8 @@ export function NewVolumePage() {
   )
   const parsed = useMemo(() => parseShareForm(form), [form])
   const share = 'share' in parsed ? parsed.share : null
-  const hasSavedPassword = profile !== null && (profile.password === 'saved' || profile.password === 'session')
+  const hasSavedPassword =
+    profile !== null && (profile.password === 'saved' || profile.password === 'session')
   const passwordProfile = form.password === '' && hasSavedPassword ? profile.id : undefined
   const change = (patch: Partial<ShareForm>) => setTyped((before) => ({ ...before, ...patch }))
   const isLocal = form.kind === 'local'
@@ -84,7 +85,9 @@ export function NewVolumePage() {
   return (
     <DetailPage
       scrolls
-      head={<DetailHeader crumb={{ label: 'Storage', to: address.storage(connectionId) }} title="New volume" />}
+      head={
+        <DetailHeader crumb={{ label: 'Storage', to: address.storage(connectionId) }} title="New volume" />
+      }
     >
       <div className={classes.columns}>
         <div className={classes.column}>
@@ -126,7 +129,9 @@ export function NewVolumePage() {
                     hasPassword={hasSavedPassword}
                   />
                   <div>
-                    <DisabledReason reason={share === null ? 'Enter the share’s details first' : blockedReason}>
+                    <DisabledReason
+                      reason={share === null ? 'Enter the share’s details first' : blockedReason}
+                    >
                       <Button
                         variant="default"
                         leftSection={<IconDeviceFloppy size={14} stroke={1.6} aria-hidden />}
@@ -232,7 +237,15 @@ interface ShareTestPanelProps {
   readonly onChange: (patch: Partial<ShareForm>) => void
 }
 
-function ShareTestPanel({ connectionId, kind, share, password, profile, run, onChange }: ShareTestPanelProps) {
+function ShareTestPanel({
+  connectionId,
+  kind,
+  share,
+  password,
+  profile,
+  run,
+  onChange,
+}: ShareTestPanelProps) {
   const client = useClient()
   const blocked = useBlocked()
   const [typedImage, setImage] = useState<string | null>(null)

@@ -131,7 +131,12 @@ export function StoragePage() {
       }
     >
       {reading !== null && (
-        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="volumes"
+          onRetry={again}
+        />
       )}
       <span role="status" className={classes.reading} data-shown={(isReading && !isInitialLoad) || undefined}>
         {isReading && !isInitialLoad && reading !== null ? formatReadProgress(reading.nodes) : ''}

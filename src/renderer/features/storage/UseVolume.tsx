@@ -64,7 +64,11 @@ export function UseVolume({
     profile,
     password,
     missing:
-      options === null ? 'Enter the share’s details first' : form.isValid ? blockedReason : 'Enter a volume name',
+      options === null
+        ? 'Enter the share’s details first'
+        : form.isValid
+          ? blockedReason
+          : 'Enter a volume name',
   }
   return (
     <Panel title="Use the volume">

@@ -20,7 +20,13 @@ export interface VolumeOnNodesProps {
   readonly onMeasure: () => void
 }
 
-export function VolumeOnNodes({ connectionId, volume, isComplete, isMeasuring, onMeasure }: VolumeOnNodesProps) {
+export function VolumeOnNodes({
+  connectionId,
+  volume,
+  isComplete,
+  isMeasuring,
+  onMeasure,
+}: VolumeOnNodesProps) {
   const { on, differs } = volume
   const keys = [...new Set(on.flatMap(({ options }) => Object.keys(options)))].sort()
   // The masked password is part of the `o` option, so highlight that column if passwords differ.
@@ -46,7 +52,9 @@ export function VolumeOnNodes({ connectionId, volume, isComplete, isMeasuring, o
         rowId={(each) => each.nodeId}
         alignTop
         empty={
-          isComplete ? 'Each node creates the volume when a task first mounts it there.' : 'Reading the nodes…'
+          isComplete
+            ? 'Each node creates the volume when a task first mounts it there.'
+            : 'Reading the nodes…'
         }
         columns={[
           {

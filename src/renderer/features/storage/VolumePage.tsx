@@ -53,7 +53,12 @@ export function VolumePage() {
         >
           No reachable node has this volume, and no service mounts it. It may have been removed.
         </NotFound>
-        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="volumes"
+          onRetry={again}
+        />
       </Page>
     )
   }
@@ -68,7 +73,12 @@ export function VolumePage() {
         onRetry={again}
       >
         {reading !== null && (
-          <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
+          <UnreachableNodesNotice
+            connectionId={connectionId}
+            nodes={reading.nodes}
+            subject="volumes"
+            onRetry={again}
+          />
         )}
       </DetailPage>
     )
@@ -79,7 +89,12 @@ export function VolumePage() {
       head={<VolumeHeader connectionId={connectionId} volume={volume} isComplete={reading?.ended ?? false} />}
     >
       {reading !== null && (
-        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="volumes"
+          onRetry={again}
+        />
       )}
       <VolumeDetails
         connectionId={connectionId}
@@ -137,7 +152,11 @@ interface VolumeHeaderProps {
   readonly volume: Volume
 }
 
-function VolumeHeader({ connectionId, volume, isComplete }: VolumeHeaderProps & { readonly isComplete: boolean }) {
+function VolumeHeader({
+  connectionId,
+  volume,
+  isComplete,
+}: VolumeHeaderProps & { readonly isComplete: boolean }) {
   const act = useActionDialog()
   const blocked = useBlocked() ?? (isComplete ? null : 'The nodes are still being read')
   const { status, word } = volumeStatus(volume)

@@ -36,7 +36,9 @@ it('has no warning for a working share or during a test', () => {
 })
 
 it('warns if the current settings have not been tested', () => {
-  expect(getShareWarning(share, { testedShare: null, test: null, running: false })).toBe('Not tested on the nodes yet')
+  expect(getShareWarning(share, { testedShare: null, test: null, running: false })).toBe(
+    'Not tested on the nodes yet',
+  )
   const changed = { ...share, path: '/other' }
   expect(getShareWarning(changed, { testedShare: share, test: test('ok'), running: false })).toBe(
     'Not tested on the nodes yet',

@@ -94,7 +94,9 @@ describe('the volume list', () => {
   })
 
   it('shows an empty state', async () => {
-    renderCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading({ nodes: [], volumes: [] })] } })
+    renderCluster(<StoragePage />, {
+      answers: { 'volumes.read': () => [reading({ nodes: [], volumes: [] })] },
+    })
     expect(await screen.findByRole('heading', { name: 'No volumes' })).toBeVisible()
   })
 
@@ -125,14 +127,17 @@ describe('volume labels', () => {
     expect(volumeStatus(failing)).toEqual({ status: 'bad', word: 'Mount fails' })
     expect(describeVolumeProblem(failing)).toBe('web on node2: 10.0.0.5 has no export /x')
     expect(volumeStatus(volume({ differs: [] })).word).toBe('Unused')
-    expect(describeVolumeProblem(volume({ differs: ['password'] }))).toBe('The password differs between its nodes')
+    expect(describeVolumeProblem(volume({ differs: ['password'] }))).toBe(
+      'The password differs between its nodes',
+    )
     expect(describeVolumeProblem(volume({ differs: [], drifted: ['password'] }))).toBe(
       'A service specifies a different password than the volume was created with',
     )
   })
 
   it('flag a hung or nearly full share', () => {
-    const statusOf = (overrides: Partial<Volume>) => volumeStatus(volume({ differs: [], ...overrides })).status
+    const statusOf = (overrides: Partial<Volume>) =>
+      volumeStatus(volume({ differs: [], ...overrides })).status
     expect(statusOf({ shareProblem: 'port 2049 does not answer' })).toBe('bad')
     expect(statusOf({ space: { totalBytes: 100, freeBytes: 5 } })).toBe('warn')
     expect(statusOf({ space: { totalBytes: 100, freeBytes: 50 } })).toBe('idle')

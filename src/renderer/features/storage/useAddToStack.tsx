@@ -57,7 +57,9 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
         : await draftWithVolume({ client, queries, connectionId, stack }, volume, mount)
     saveDraft(draftKey(connectionId, stack === newStackValue ? null : stack), draft)
     control.close()
-    void navigate(stack === newStackValue ? address.newStack(connectionId) : address.editStack(connectionId, stack))
+    void navigate(
+      stack === newStackValue ? address.newStack(connectionId) : address.editStack(connectionId, stack),
+    )
   }
   return (
     <ConfirmForm

@@ -251,9 +251,13 @@ function useUpload(
     const [first] = topLevelNames
     if (first === undefined) return
     if (files.length > MAX_UPLOAD_FILES)
-      throw new AppError('input.invalid', `A single upload is limited to ${formatCount(MAX_UPLOAD_FILES)} files.`, {
-        hint: 'Upload them as an archive, then extract it in a terminal.',
-      })
+      throw new AppError(
+        'input.invalid',
+        `A single upload is limited to ${formatCount(MAX_UPLOAD_FILES)} files.`,
+        {
+          hint: 'Upload them as an archive, then extract it in a terminal.',
+        },
+      )
     const title = `Uploading ${topLevelNames.length === 1 ? first : formatPlural(files.length, 'file')}`
     const asked = { connectionId, task: task.id, folder, replace }
     const existing = await showTransfer(title, (signal, onProgress) =>

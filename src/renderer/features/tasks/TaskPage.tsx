@@ -94,7 +94,10 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
   const roleReason = useRoleBlock()
   const node = useNode(task.nodeId ?? '')
   const slotKey = slotKeyOf(task)
-  const slotTasks = useMemo(() => tasks?.filter((each) => slotKeyOf(each) === slotKey) ?? null, [tasks, slotKey])
+  const slotTasks = useMemo(
+    () => tasks?.filter((each) => slotKeyOf(each) === slotKey) ?? null,
+    [tasks, slotKey],
+  )
   const isRunning = task.phase === 'running' || task.phase === 'stopping'
   const processes = useProcesses(connectionId, task.id, tab === 'processes' && isRunning)
   const target = useMemo(() => ({ kind: 'task', id: task.id }) as const, [task.id])

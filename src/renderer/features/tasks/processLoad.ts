@@ -16,7 +16,10 @@ export const WINDOW_MS = 20_000
 export const withReading = (
   before: readonly ProcessReading[],
   next: ProcessReading,
-): readonly ProcessReading[] => [...before.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at), next]
+): readonly ProcessReading[] => [
+  ...before.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at),
+  next,
+]
 
 /** Percent of one core, by PID. Null if unknown. */
 export function processLoads(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {

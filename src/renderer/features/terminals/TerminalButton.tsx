@@ -8,7 +8,8 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useOpenTerminal } from './useTerminals.ts'
 
-const getDisabledReason = (task: Task): string | null => (task.phase === 'running' ? null : 'This task is not running')
+const getDisabledReason = (task: Task): string | null =>
+  task.phase === 'running' ? null : 'This task is not running'
 
 export function TaskTerminalButton({ task }: { readonly task: Task }) {
   const connectionId = useConnectionId()

@@ -171,7 +171,10 @@ function Dock({ terminals, connectionId }: DockProps) {
 }
 
 /** Returns the saved terminals that still exist, in tab order. Falls back to the newest terminal. */
-function getVisibleTerminals(terminals: readonly Terminal[], savedIds: readonly string[]): readonly Terminal[] {
+function getVisibleTerminals(
+  terminals: readonly Terminal[],
+  savedIds: readonly string[],
+): readonly Terminal[] {
   const shown = terminals.filter(({ id }) => savedIds.includes(id))
   return shown.length > 0 ? shown : terminals.slice(-1)
 }

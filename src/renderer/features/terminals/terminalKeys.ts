@@ -8,7 +8,8 @@ export const isToggle = (event: KeyboardEvent): boolean =>
 /** 1 to 9 with Alt, or with ⌘ on a Mac, where Option+digit types characters such as | and #. Null for any other key. */
 export function getTerminalNumber(event: KeyboardEvent, onMac = isMac): number | null {
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1]
-  const hasExactModifiers = event.metaKey === onMac && event.altKey !== onMac && !event.ctrlKey && !event.shiftKey
+  const hasExactModifiers =
+    event.metaKey === onMac && event.altKey !== onMac && !event.ctrlKey && !event.shiftKey
   return digit === undefined || !hasExactModifiers ? null : Number(digit)
 }
 

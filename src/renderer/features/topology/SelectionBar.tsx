@@ -45,7 +45,10 @@ export function SelectionBar({ topology, selected, onClear }: SelectionBarProps)
   )
 }
 
-function titleOf({ services, nodes }: Topology, { kind, id }: MapItemRef): { name: string; status: Status | null } {
+function titleOf(
+  { services, nodes }: Topology,
+  { kind, id }: MapItemRef,
+): { name: string; status: Status | null } {
   if (kind === 'node') {
     const node = nodes.find((each) => each.id === id)
     return node === undefined

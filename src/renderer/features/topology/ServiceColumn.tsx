@@ -87,7 +87,11 @@ function StackHead({
   layout,
   focus,
   maxStackTasks,
-}: MapContext & { readonly head: Row; readonly members: readonly LinkedService[]; readonly isOpen: boolean }) {
+}: MapContext & {
+  readonly head: Row
+  readonly members: readonly LinkedService[]
+  readonly isOpen: boolean
+}) {
   const { x, width } = layout.services
   const middle = head.y + head.height / 2
   const tasks = countTasks(members)
@@ -108,7 +112,12 @@ function StackHead({
         {formatPlural(members.length, 'service')}
       </text>
       {worst !== undefined && <Glyph status={worst} x={x + width * 0.61} y={middle} />}
-      <TaskBar x={x + width * 0.67} y={middle - 3} width={(barWidth * tasks) / maxStackTasks} isDimmed={isDimmed} />
+      <TaskBar
+        x={x + width * 0.67}
+        y={middle - 3}
+        width={(barWidth * tasks) / maxStackTasks}
+        isDimmed={isDimmed}
+      />
       <text className={classes.count} textAnchor="end" x={x + width - 10} y={middle + 4}>
         {formatCount(tasks)}
       </text>

@@ -50,7 +50,9 @@ export function TaskCells({ tasks, focus, x, y, width, height, radius, fromRight
         const position = { x: left + center.x, y: top + center.y }
         const emphasis = emphasisOf(task, focus)
         if (task.phase !== 'running')
-          return <HoneycombCell key={task.id} phase={task.phase} x={position.x} y={position.y} radius={size} />
+          return (
+            <HoneycombCell key={task.id} phase={task.phase} x={position.x} y={position.y} radius={size} />
+          )
         return (
           <path
             key={task.id}

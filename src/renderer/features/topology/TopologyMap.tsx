@@ -138,7 +138,15 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   )
 })
 
-function ColumnHeader({ x, name, note }: { readonly x: number; readonly name: string; readonly note: string }) {
+function ColumnHeader({
+  x,
+  name,
+  note,
+}: {
+  readonly x: number
+  readonly name: string
+  readonly note: string
+}) {
   return (
     <text x={x} y={HEADER_HEIGHT_PX - 13} className={classes.head}>
       <tspan className={classes.strong}>{name}</tspan> {note}

@@ -135,7 +135,11 @@ function MapView({ topology, facets, end }: ViewProps) {
   const [stableHeight, setHeight] = useState(availableHeight)
   const height = Math.abs(availableHeight - stableHeight) > TRAY_HEIGHT_PX ? availableHeight : stableHeight
   if (height !== stableHeight) setHeight(height)
-  const openStacks = useExpandedGroups(selected, stackOf(topology, selected), filteredStacks(topology, filter, focus))
+  const openStacks = useExpandedGroups(
+    selected,
+    stackOf(topology, selected),
+    filteredStacks(topology, filter, focus),
+  )
   const openZones = useExpandedGroups(selected, zoneOfItem(topology, selected), noneOpen)
   const layout = useMemo(
     () => (width === 0 ? null : layoutOf(topology, places, { width, height, openStacks, openZones })),
@@ -207,7 +211,9 @@ function MapView({ topology, facets, end }: ViewProps) {
       <div
         className={classes.area}
         ref={area}
-        onScroll={({ currentTarget }) => setTop(Math.floor(currentTarget.scrollTop / SCROLL_STEP_PX) * SCROLL_STEP_PX)}
+        onScroll={({ currentTarget }) =>
+          setTop(Math.floor(currentTarget.scrollTop / SCROLL_STEP_PX) * SCROLL_STEP_PX)
+        }
       >
         {layout !== null && (
           <TopologyMap

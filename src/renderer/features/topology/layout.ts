@@ -121,7 +121,11 @@ export function layoutOf(topology: Topology, places: ItemOrder, options: LayoutO
 const middleOf = ({ y, height }: Pick<Row, 'y' | 'height'>): number => y + height / 2
 const bottomOf = ({ y, height }: Pick<Row, 'y' | 'height'>): number => y + height
 
-function networkRows(topology: Topology, { networks, initialCounts }: ItemOrder, space: number): readonly Row[] {
+function networkRows(
+  topology: Topology,
+  { networks, initialCounts }: ItemOrder,
+  space: number,
+): readonly Row[] {
   const existing = new Set(topology.networks.map(({ id }) => id))
   const pitch = clamp((space + 8) / Math.max(1, initialCounts.networks), 26, 58)
   const spacing = pitch > 48 ? 9 : pitch > 30 ? 5 : 3
@@ -231,7 +235,12 @@ function nodeGroups(
 const VIRTUALIZE_ABOVE_PX = 4_000
 
 /** Drops the off-screen rows of a tall map. @param tabStop always kept, so that the keyboard can reach the map */
-export function cropToViewport(layout: Layout, from: number, to: number, tabStop: string | undefined): Layout {
+export function cropToViewport(
+  layout: Layout,
+  from: number,
+  to: number,
+  tabStop: string | undefined,
+): Layout {
   if (layout.height <= VIRTUALIZE_ABOVE_PX) return layout
   const isNear = ({ y, height }: Pick<Row, 'y' | 'height'>): boolean => y + height > from && y < to
   const isDrawn = (row: Row): boolean => isNear(row) || row.key === tabStop
@@ -284,7 +293,8 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
       ],
     })
   }
-  const isSelected = (kind: MapItemRef['kind'], id: string): boolean => selected?.kind === kind && selected.id === id
+  const isSelected = (kind: MapItemRef['kind'], id: string): boolean =>
+    selected?.kind === kind && selected.id === id
   for (const linked of topology.services) {
     const { service, stack, networks: own } = linked
     const named: MapItemRef = { kind: 'service', id: service.name }
@@ -295,9 +305,13 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
       if (layout.hasLines) draw(network, anchor, 0)
       if (isChosen || isSelected('network', name)) draw(network, anchor, 1)
     }
-    if (isSelected('service', service.name) || linked.tasks.some(({ nodeId }) => isSelected('node', nodeId ?? '')))
+    if (
+      isSelected('service', service.name) ||
+      linked.tasks.some(({ nodeId }) => isSelected('node', nodeId ?? ''))
+    )
       for (const [id, tasks] of linked.taskCounts)
-        if (isSelected('service', service.name) || isSelected('node', id)) draw(anchor, { kind: 'node', id }, tasks)
+        if (isSelected('service', service.name) || isSelected('node', id))
+          draw(anchor, { kind: 'node', id }, tasks)
   }
   return [...result.values()].sort((a, b) => a.strength - b.strength)
 }

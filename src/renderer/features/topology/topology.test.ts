@@ -5,7 +5,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import { byName } from '../../../shared/text/byName.ts'
 import { cropToViewport, layoutOf, linesOf, findNeighbor, type LayoutOptions } from './layout.ts'
 import { isOutOfOrder, extendItemOrder, createItemOrder } from './itemOrder.ts'
-import { highlightOf, describeSelection, parseItemKey, topologyOf, type Filter, type Topology } from './topology.ts'
+import {
+  highlightOf,
+  describeSelection,
+  parseItemKey,
+  topologyOf,
+  type Filter,
+  type Topology,
+} from './topology.ts'
 
 const networks = [
   sampleNetwork({ id: 'n-ingress', name: 'ingress', ingress: true }),

@@ -116,7 +116,8 @@ const linkedService = memoize(
 
 const countTasksByNode = memoize((tasks: readonly Task[]): ReadonlyMap<string, number> => {
   const taskCounts = new Map<string, number>()
-  for (const { nodeId } of tasks) if (nodeId !== null) taskCounts.set(nodeId, (taskCounts.get(nodeId) ?? 0) + 1)
+  for (const { nodeId } of tasks)
+    if (nodeId !== null) taskCounts.set(nodeId, (taskCounts.get(nodeId) ?? 0) + 1)
   return taskCounts
 })
 
@@ -161,7 +162,11 @@ export interface MapHighlight {
 const none: ReadonlySet<string> = new Set()
 
 /** Returns null if there is no filter and no valid selection. */
-export function highlightOf(topology: Topology, selected: MapItemRef | null, filter: Filter): MapHighlight | null {
+export function highlightOf(
+  topology: Topology,
+  selected: MapItemRef | null,
+  filter: Filter,
+): MapHighlight | null {
   const chosen = selected === null ? null : selectedServicesOf(topology, selected)
   if (selected === null || chosen === null) return filterHighlightOf(topology, filter)
   const [only] = chosen
@@ -284,7 +289,11 @@ function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | n
     chosen: none,
     related:
       services === null
-        ? idsOf(topology.services.filter(({ taskCounts }) => [...taskCounts.keys()].some((id) => onNodes.has(id))))
+        ? idsOf(
+            topology.services.filter(({ taskCounts }) =>
+              [...taskCounts.keys()].some((id) => onNodes.has(id)),
+            ),
+          )
         : idsOf(services),
     networks: none,
     nodes: onNodes,
@@ -338,7 +347,8 @@ export function describeSelection(topology: Topology, selected: MapItemRef): str
     default: {
       const own = [...(nodesOf(topology, selected) ?? [])]
       const taskCount = own.reduce((sum, id) => sum + (topology.tasksByNode.get(id)?.length ?? 0), 0)
-      if (taskCount === 0) return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
+      if (taskCount === 0)
+        return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
       const where = selected.kind === 'node' ? '' : ` on ${count(own.length, 'node')}`
       return `${count(taskCount, 'task')} of ${count(chosen.length, 'service')}${where}.`
     }

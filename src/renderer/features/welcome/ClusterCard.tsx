@@ -96,10 +96,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
           <dl className={classes.stats}>
             <Stat label="Nodes" value={formatCount(totals.nodes)} />
             <Stat label="Services" value={formatCount(totals.services)} />
-            <Stat
-              label="Tasks"
-              value={`${formatCount(totals.running)} of ${formatCount(totals.desired)}`}
-            />
+            <Stat label="Tasks" value={`${formatCount(totals.running)} of ${formatCount(totals.desired)}`} />
             <Stat label="Engine" value={link.state === 'connected' ? link.engineVersion : '–'} />
           </dl>
         </div>

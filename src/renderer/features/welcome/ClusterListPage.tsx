@@ -19,7 +19,14 @@ import { notifyError } from '../connections/notifyError.ts'
 import { SetupList } from '../setup/SetupList.tsx'
 import { AddClusterMenu } from './AddClusterMenu.tsx'
 import { clusterColumns } from './clusterColumns.tsx'
-import { statusGroupOf, statusGroups, groupStatus, formatHeadline, needsAttention, describeRoute } from './clusterStatusGroups.ts'
+import {
+  statusGroupOf,
+  statusGroups,
+  groupStatus,
+  formatHeadline,
+  needsAttention,
+  describeRoute,
+} from './clusterStatusGroups.ts'
 import { ClusterProblemLine } from './ClusterProblemLine.tsx'
 import { getStableDetailRows } from './stableDetailRows.ts'
 import classes from './ClusterList.module.css'
@@ -148,7 +155,9 @@ const MAX_HEADLINE_CLUSTERS = 3
 function Headline({ list }: { readonly list: readonly SavedConnection[] }) {
   const unhealthy = list
     .filter(({ glance }) => needsAttention(glance))
-    .toSorted((a, b) => statusGroups.indexOf(statusGroupOf(a.glance)) - statusGroups.indexOf(statusGroupOf(b.glance)))
+    .toSorted(
+      (a, b) => statusGroups.indexOf(statusGroupOf(a.glance)) - statusGroups.indexOf(statusGroupOf(b.glance)),
+    )
   const remaining = unhealthy.length - MAX_HEADLINE_CLUSTERS
   return (
     <p className={classes.headline}>

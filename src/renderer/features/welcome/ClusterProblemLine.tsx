@@ -18,7 +18,9 @@ export function ClusterProblemLine({ saved, onRetry }: ClusterProblemLineProps) 
   const { connection, glance } = saved
   const { link, problem, worst } = glance
   if (link.state === 'failed' || link.state === 'reconnecting')
-    return <ConnectionErrorLine saved={saved} error={link.error} nextTryAt={link.nextTryAt} onRetry={onRetry} />
+    return (
+      <ConnectionErrorLine saved={saved} error={link.error} nextTryAt={link.nextTryAt} onRetry={onRetry} />
+    )
   if (link.state === 'asking') return <>{link.host} is waiting for your input.</>
   if (link.state !== 'connected') return null
   if (problem !== null) return <span title={problem.hint}>{problem.message}</span>

@@ -51,7 +51,8 @@ export const needsAttention = (summary: ConnectionSummary): boolean =>
 export function formatHeadline(summaries: readonly ConnectionSummary[]): string {
   const unhealthyCount = summaries.filter(needsAttention).length
   const all = formatPlural(summaries.length, 'cluster')
-  if (unhealthyCount > 0) return `${unhealthyCount} of ${all} ${unhealthyCount === 1 ? 'needs' : 'need'} attention`
+  if (unhealthyCount > 0)
+    return `${unhealthyCount} of ${all} ${unhealthyCount === 1 ? 'needs' : 'need'} attention`
   if (summaries.every((summary) => statusGroupOf(summary) === 'Healthy')) return `All ${all} are healthy.`
   return `No cluster needs attention: ${formatStatusCounts(summaries)}.`
 }

@@ -14,7 +14,10 @@ const titles: readonly (readonly [DiscoveredEndpoint['source'], string])[] = [
 ]
 
 /** Omits empty groups. Every word of the filter must appear in the name or the address. */
-export function groupDiscoveredHosts(hosts: readonly DiscoveredEndpoint[], filter: string): readonly HostGroup[] {
+export function groupDiscoveredHosts(
+  hosts: readonly DiscoveredEndpoint[],
+  filter: string,
+): readonly HostGroup[] {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
   const matches = ({ name, address }: DiscoveredEndpoint) => {
     const text = `${name} ${address}`.toLowerCase()

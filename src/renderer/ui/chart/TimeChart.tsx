@@ -122,7 +122,8 @@ export function TimeChart(props: TimeChartProps) {
   }
   const onPointerUp = (event: PointerEvent) => {
     const at = timeUnder(event)
-    if (anchor !== null && Math.abs(event.clientX - pressedAt.current) >= MIN_DRAG_PX) return zoomTo(anchor, at)
+    if (anchor !== null && Math.abs(event.clientX - pressedAt.current) >= MIN_DRAG_PX)
+      return zoomTo(anchor, at)
     setAnchor(null)
     return onCursor({ at, pinned: cursor?.pinned !== true })
   }
@@ -133,7 +134,9 @@ export function TimeChart(props: TimeChartProps) {
 
   const onKeyDown = (event: KeyboardEvent) => {
     const currentIndex = index ?? times.length - 1
-    const to = { ArrowLeft: currentIndex - 1, ArrowRight: currentIndex + 1, Home: 0, End: times.length - 1 }[event.key]
+    const to = { ArrowLeft: currentIndex - 1, ArrowRight: currentIndex + 1, Home: 0, End: times.length - 1 }[
+      event.key
+    ]
     if (to !== undefined) {
       setAnchor(event.shiftKey ? (anchor ?? times[currentIndex] ?? last) : null)
       onCursor({
@@ -193,7 +196,10 @@ export function TimeChart(props: TimeChartProps) {
             key={gap.from}
             className={classes.gap}
             title={gap.text}
-            style={{ left: `${toXPercent(gap.from)}%`, width: `${toXPercent(gap.to) - toXPercent(gap.from)}%` }}
+            style={{
+              left: `${toXPercent(gap.from)}%`,
+              width: `${toXPercent(gap.to) - toXPercent(gap.from)}%`,
+            }}
           >
             {toXPercent(gap.to) - toXPercent(gap.from) >= MIN_LABELED_GAP_PERCENT && <span>{gap.text}</span>}
           </div>

@@ -21,7 +21,10 @@ export function roundBytesAxisMax(highest: number): number {
 
 /** Returns 0 if there are no values. */
 export const highestOf = (lines: readonly Values[]): number =>
-  lines.reduce((overall, values) => values.reduce<number>((max, value) => Math.max(max, value ?? 0), overall), 0)
+  lines.reduce(
+    (overall, values) => values.reduce<number>((max, value) => Math.max(max, value ?? 0), overall),
+    0,
+  )
 
 /** The index of the time that is nearest to `at`. */
 export function nearestIndex(times: readonly number[], at: number): number {

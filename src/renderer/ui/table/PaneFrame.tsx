@@ -52,7 +52,10 @@ export function PaneFrame(props: PaneFrameProps) {
 /** Sizes a list to its rows, up to half of the pane's height. */
 export function PaneList({ rows, children }: { readonly rows: number; readonly children: ReactNode }) {
   return (
-    <div className={classes.list} style={{ flexBasis: HEADERS_HEIGHT_PX + Math.max(1, rows) * ROW_HEIGHT_PX }}>
+    <div
+      className={classes.list}
+      style={{ flexBasis: HEADERS_HEIGHT_PX + Math.max(1, rows) * ROW_HEIGHT_PX }}
+    >
       {children}
     </div>
   )

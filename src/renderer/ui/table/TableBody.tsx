@@ -130,7 +130,9 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   const spare = (OVERSCAN_ROWS + 1) * rowHeight
   // Keep full content for rows rendered before the fast scroll, and for wrapping rows, whose height would change.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
-    fastScrollStart === null || wraps || (start > fastScrollStart - spare && start < fastScrollStart + height + spare)
+    fastScrollStart === null ||
+    wraps ||
+    (start > fastScrollStart - spare && start < fastScrollStart + height + spare)
   const items = virtualizer.getVirtualItems()
   return (
     <tbody

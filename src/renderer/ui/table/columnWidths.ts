@@ -17,7 +17,10 @@ const NAME_PRIORITY_WIDTH_PX = 240
 const MAX_EXTRA_WIDTH_PX = 24
 
 /** The width in pixels that fits each column's longest text. */
-export function getPreferredWidths<Row>(columns: readonly Sized<Row>[], rows: readonly Row[]): readonly number[] {
+export function getPreferredWidths<Row>(
+  columns: readonly Sized<Row>[],
+  rows: readonly Row[],
+): readonly number[] {
   return columns.map(({ width, characters }) => {
     if (characters === undefined) return width
     let longest = 0
@@ -78,7 +81,10 @@ export function tableLayout<Row>(
   // Showing full names takes priority over sparklines.
   const named = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
-      ? { ...column, width: Math.max(column.width, Math.min(NAME_PRIORITY_WIDTH_PX, requested.get(column.id) ?? 0)) }
+      ? {
+          ...column,
+          width: Math.max(column.width, Math.min(NAME_PRIORITY_WIDTH_PX, requested.get(column.id) ?? 0)),
+        }
       : column,
   )
   const fitting = fittingColumns(named, available)
@@ -102,7 +108,9 @@ export function gridTracks(
 ): string {
   const widest = widths.indexOf(Math.max(...widths))
   const tracks = widths.map((width, index) => {
-    const edges = (index === 0 && checkboxWidth === null ? OUTER_PADDING_PX : 0) + (index === widths.length - 1 ? OUTER_PADDING_PX : 0)
+    const edges =
+      (index === 0 && checkboxWidth === null ? OUTER_PADDING_PX : 0) +
+      (index === widths.length - 1 ? OUTER_PADDING_PX : 0)
     // The widest column shrinks to make room for a scrollbar.
     return index === widest ? `minmax(${(shown[index]?.width ?? 0) + edges}px, 1fr)` : `${width + edges}px`
   })

@@ -22,7 +22,10 @@ export function isScrollingFast(steps: readonly ScrollSample[], wasFast: boolean
   if (first === undefined || last === undefined || steps.length < 3) return wasFast
   const speed = Math.abs(last.top - first.top) / (last.at - first.at)
   if (wasFast) return speed >= SLOW_PX_PER_MS
-  return speed >= FAST_PX_PER_MS && steps.some(({ at }, index) => at - (steps[index - 1]?.at ?? at) >= DROPPED_FRAME_MS)
+  return (
+    speed >= FAST_PX_PER_MS &&
+    steps.some(({ at }, index) => at - (steps[index - 1]?.at ?? at) >= DROPPED_FRAME_MS)
+  )
 }
 
 /** The scroll offset at which fast scrolling started, or null if the list is not scrolling fast. */

@@ -14,7 +14,8 @@ export function useHiddenColumns<Row>(
   const key = `swarmdeck.columns.${table}`
   const [overrides, setOverrides] = useState<ColumnOverrides>(() => read(key, columns))
   const hidden = useMemo(
-    () => new Set(columns.filter(({ id, hidden: byDefault }) => overrides[id] ?? byDefault).map(({ id }) => id)),
+    () =>
+      new Set(columns.filter(({ id, hidden: byDefault }) => overrides[id] ?? byDefault).map(({ id }) => id)),
     [overrides, columns],
   )
   const toggle = useCallback(

@@ -98,7 +98,9 @@ export function filterRows<Row extends object>(
 ): FilterResult<Row> {
   const words = state.filter.toLowerCase().split(/\s+/).filter(Boolean)
   const tests = words.map((word) => {
-    const searched = facets.filter(({ isSearched }) => isSearched).map((facet) => createFacetMatcher(facet, word))
+    const searched = facets
+      .filter(({ isSearched }) => isSearched)
+      .map((facet) => createFacetMatcher(facet, word))
     return (row: Row) => textOf(row).includes(word) || searched.some((matches) => matches(row))
   })
   const chosen = facets.flatMap((facet) => {
@@ -153,7 +155,10 @@ function createSearchTextGetter<Row extends object>(
 }
 
 /** Counts lazily, because most facet menus are never opened. */
-function createFacetCounter<Row>({ rows, withoutFacet }: FilterResult<Row>): Pick<TableModel<Row>, 'countsOf' | 'totalOf'> {
+function createFacetCounter<Row>({
+  rows,
+  withoutFacet,
+}: FilterResult<Row>): Pick<TableModel<Row>, 'countsOf' | 'totalOf'> {
   const cache = new Map<Facet<Row>, ReadonlyMap<string, number>>()
   const others = ({ id }: Facet<Row>): readonly Row[] => withoutFacet.get(id) ?? []
   return {

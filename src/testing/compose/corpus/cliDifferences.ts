@@ -13,7 +13,9 @@ function withoutNoise(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key, inner]) => key !== 'CheckDuplicate' && !(inner === false && ignoredIfFalse.includes(key)))
+      .filter(
+        ([key, inner]) => key !== 'CheckDuplicate' && !(inner === false && ignoredIfFalse.includes(key)),
+      )
       .map(([key, inner]) => [key, withoutNoise(inner)]),
   )
 }

@@ -116,7 +116,8 @@ function adaptFiles(stack: AdaptContext): void {
   }
   const removed = new Set([...findResetServices(definitions), ...adaptProfiles(definitions)])
   const remaining = definitions.filter(({ service }) => !removed.has(service))
-  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, adaptService]) for (const definition of remaining) rule(definition)
+  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, adaptService])
+    for (const definition of remaining) rule(definition)
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
   // Skip the optional suggestions if the files are already Swarm-compatible: their author knows the defaults.
@@ -177,13 +178,17 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const definition of definitions) {
     for (const profile of profilesOf(definition)) {
       if (decided.has(profile)) continue
-      const members = [...byService].flatMap(([name, serviceProfiles]) => (serviceProfiles.has(profile) ? [name] : []))
+      const members = [...byService].flatMap(([name, serviceProfiles]) =>
+        serviceProfiles.has(profile) ? [name] : [],
+      )
       decided.set(profile, isProfileEnabled(definition, profile, members.join(', ')))
     }
   }
   const removed = new Set(
     [...byService].flatMap(([name, serviceProfiles]) =>
-      serviceProfiles.size > 0 && ![...serviceProfiles].some((profile) => decided.get(profile) === true) ? [name] : [],
+      serviceProfiles.size > 0 && ![...serviceProfiles].some((profile) => decided.get(profile) === true)
+        ? [name]
+        : [],
     ),
   )
   for (const { service, node, markChanged } of definitions) {

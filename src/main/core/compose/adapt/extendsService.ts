@@ -71,7 +71,11 @@ export function inlineExtends(context: RuleContext): void {
 }
 
 /** @param chain the services visited so far, as `file#service`, to detect cycles */
-function resolveService(stack: AdaptContext, { file, service }: ServiceReference, chain: readonly string[]): YAMLMap | null {
+function resolveService(
+  stack: AdaptContext,
+  { file, service }: ServiceReference,
+  chain: readonly string[],
+): YAMLMap | null {
   const id = `${file}#${service}`
   if (chain.includes(id) || chain.length > MAX_EXTENDS_DEPTH) return null
   const node = copyService(stack, file, service)
@@ -96,7 +100,11 @@ function copyService(stack: AdaptContext, path: string, service: string): YAMLMa
   return isMap(node) ? node : null
 }
 
-function parseExtends(node: YAMLMap, currentFile: string, folder = folderOf(currentFile)): ServiceReference | null {
+function parseExtends(
+  node: YAMLMap,
+  currentFile: string,
+  folder = folderOf(currentFile),
+): ServiceReference | null {
   const value = valueOf(node, 'extends')
   const short = textOf(value)
   if (short !== null) return { file: currentFile, service: short }
@@ -135,7 +143,9 @@ function mergeMappings(child: YAMLMap, base: YAMLMap, key: string): void {
   const baseList = seqIn(base, key)
   if (childEntry !== null && baseList !== null) {
     const names = new Set(childEntry.items.map((item) => (textOf(item) ?? '').split('=', 1)[0]))
-    childEntry.items.unshift(...baseList.items.filter((item) => !names.has((textOf(item) ?? '').split('=', 1)[0])))
+    childEntry.items.unshift(
+      ...baseList.items.filter((item) => !names.has((textOf(item) ?? '').split('=', 1)[0])),
+    )
     return
   }
   convertToMapping(child, key)
@@ -151,6 +161,7 @@ function convertToMapping(node: YAMLMap, key: string): void {
   dropKey(node, key)
   for (const item of items) {
     const [name = '', value] = (textOf(item) ?? '').split(/=(.*)/s)
-    if (name !== '') setKey(ensureMap(node, key), name, value === undefined ? new Scalar(null) : quoted(value))
+    if (name !== '')
+      setKey(ensureMap(node, key), name, value === undefined ? new Scalar(null) : quoted(value))
   }
 }

@@ -174,7 +174,12 @@ describe('variables and options of included files', () => {
       },
     ],
   ])('applies the variables to the included file only: %s', (_, include, otherFiles) => {
-    const files = { 'compose.yml': main(include), '.env': 'ZONE=outer\n', 'mon/probe.yml': probe, ...otherFiles }
+    const files = {
+      'compose.yml': main(include),
+      '.env': 'ZONE=outer\n',
+      'mon/probe.yml': probe,
+      ...otherFiles,
+    }
     const adapted = adapt(sourceOf(files))
     const { services } = stackOf(adapted)
     expect(services.map(({ image }) => image)).toEqual(['probe:2', 'web:1'])

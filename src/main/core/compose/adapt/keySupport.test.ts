@@ -2,7 +2,12 @@
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { adaptStack } from './adaptStack.ts'
-import { networkKeySupport, serviceNetworkKeySupport, serviceKeySupport, topLevelKeySupport } from './keySupport.ts'
+import {
+  networkKeySupport,
+  serviceNetworkKeySupport,
+  serviceKeySupport,
+  topLevelKeySupport,
+} from './keySupport.ts'
 
 /** From compose-spec.json (definitions.service) and the schemas for versions 1 and 2.0–2.4. */
 const specServiceKeys =
@@ -48,7 +53,9 @@ describe('every service key', () => {
   it('is listed in the support table', () => {
     expect(specServiceKeys.filter((key) => !Object.hasOwn(serviceKeySupport, key))).toEqual([])
     expect(
-      Object.keys(serviceKeySupport).filter((key) => !specServiceKeys.includes(key) && key !== 'cgroupns_mode'),
+      Object.keys(serviceKeySupport).filter(
+        (key) => !specServiceKeys.includes(key) && key !== 'cgroupns_mode',
+      ),
     ).toEqual([])
     expect(specNetworkKeys.filter((key) => !Object.hasOwn(networkKeySupport, key))).toEqual([])
     expect(specServiceNetworkKeys.filter((key) => !Object.hasOwn(serviceNetworkKeySupport, key))).toEqual([])
@@ -65,12 +72,13 @@ describe('every service key', () => {
     const data = parse(adapted.source.files[0]?.text ?? '')
     const isUnchanged = JSON.stringify(data.services.a[key]) === JSON.stringify(parse(exampleValue(key)))
     const reported = adapted.adaptations.filter((each) => each.service === 'a')
-    if (serviceKeySupport[key] === 'kept') expect({ keeps: isUnchanged, told: reported }).toEqual({ keeps: true, told: [] })
+    if (serviceKeySupport[key] === 'kept')
+      expect({ keeps: isUnchanged, told: reported }).toEqual({ keeps: true, told: [] })
     else {
       expect(isUnchanged).toBe(false)
-      expect(reported.filter((each) => each.key === key || each.id.startsWith(`services.a.${key}.`))).not.toEqual(
-        [],
-      )
+      expect(
+        reported.filter((each) => each.key === key || each.id.startsWith(`services.a.${key}.`)),
+      ).not.toEqual([])
     }
   })
 })

@@ -14,8 +14,18 @@ export interface UnsupportedKey {
   readonly failsDeploy: boolean
 }
 
-const ignored = (reason: string, hint = ''): UnsupportedKey => ({ effect: 'dropped', reason, hint, failsDeploy: false })
-const dropped = (reason: string, hint = ''): UnsupportedKey => ({ effect: 'dropped', reason, hint, failsDeploy: true })
+const ignored = (reason: string, hint = ''): UnsupportedKey => ({
+  effect: 'dropped',
+  reason,
+  hint,
+  failsDeploy: false,
+})
+const dropped = (reason: string, hint = ''): UnsupportedKey => ({
+  effect: 'dropped',
+  reason,
+  hint,
+  failsDeploy: true,
+})
 const warned = (reason: string, hint: string): UnsupportedKey => ({
   effect: 'refused',
   reason,

@@ -246,7 +246,9 @@ describe('files, secrets and configs', () => {
         driver_opts: { type: 'cifs', o: 'addr=nas,username=guest,rw', device: '//nas/db' },
       },
     })
-    const withUser = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' } })
+    const withUser = adapt(corpus('namedVolumes'), {
+      'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' },
+    })
     expect(dataOf(withUser).volumes.db.driver_opts).toEqual({
       type: 'cifs',
       o: 'addr=nas,username=ann,password=${SHARE_PASSWORD},rw',

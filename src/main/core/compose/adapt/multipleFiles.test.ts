@@ -11,7 +11,11 @@ import {
   titles,
 } from '../../../../testing/compose/adaptedFixture.ts'
 
-const merged = (base: string, override: string, otherFiles: Readonly<Record<string, string>> = {}): StackSource =>
+const merged = (
+  base: string,
+  override: string,
+  otherFiles: Readonly<Record<string, string>> = {},
+): StackSource =>
   sourceOf({ 'compose.yml': base, 'over.yml': override, ...otherFiles }, ['compose.yml', 'over.yml'])
 
 describe('profiles of merged files', () => {

@@ -17,7 +17,8 @@ export function rebasePath(path: string, from: string, to: string): string {
   const baseSegments = to === '' ? [] : to.split('/')
   const targetSegments = joinPath(from, path).split('/')
   let commonLength = 0
-  while (commonLength < baseSegments.length && baseSegments[commonLength] === targetSegments[commonLength]) commonLength++
+  while (commonLength < baseSegments.length && baseSegments[commonLength] === targetSegments[commonLength])
+    commonLength++
   const up = baseSegments.length === commonLength ? './' : '../'.repeat(baseSegments.length - commonLength)
   return `${up}${targetSegments.slice(commonLength).join('/')}`.replace(/\/$/, '')
 }
@@ -35,7 +36,9 @@ export function rebaseService(node: YAMLMap, from: string, to: string): void {
   for (const key of ['env_file', 'label_file']) mapStrings(node, key, 'path', convertPath)
   const mounts = seqIn(node, 'volumes')
   if (mounts !== null) mounts.items = mounts.items.map((item) => rebaseMount(item, convertPath))
-  mapStrings(node, 'build', 'context', (context) => (isRepositoryUrl(context) ? context : convertPath(context)))
+  mapStrings(node, 'build', 'context', (context) =>
+    isRepositoryUrl(context) ? context : convertPath(context),
+  )
 }
 
 /** Transforms the string or each list item at `key`. For a mapping, transforms its `inner` field. */

@@ -43,12 +43,19 @@ export function adaptResets(context: RuleContext): void {
 /** Returns the names of services that `!reset` removed entirely. */
 export const findResetServices = (definitions: readonly RuleContext[]): readonly string[] =>
   definitions.flatMap((definition) => {
-    const isRemoved = definitionsOf(definition).every(({ node, isChanged }) => node.items.length === 0 && isChanged())
+    const isRemoved = definitionsOf(definition).every(
+      ({ node, isChanged }) => node.items.length === 0 && isChanged(),
+    )
     return isRemoved ? [definition.service ?? ''] : []
   })
 
 /** @param keys the key path from the service to `map` */
-function resetInside(context: RuleContext, earlier: readonly RuleContext[], map: YAMLMap, keys: readonly string[]): void {
+function resetInside(
+  context: RuleContext,
+  earlier: readonly RuleContext[],
+  map: YAMLMap,
+  keys: readonly string[],
+): void {
   for (const { key, value } of map.items) {
     const name = keyOf(key)
     const path = [...keys, name]

@@ -167,7 +167,8 @@ export function createRuleContext(
         reason: resolveText(proposal.reason),
         hint: resolveText(proposal.hint),
         ...choice,
-        text: proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
+        text:
+          proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
         switchable,
         ways,
         ...(proposal.build === undefined ? {} : { build: proposal.build(choice) }),

@@ -7,7 +7,12 @@ import { dataOf, sourceOf, textOf } from '../../../../testing/compose/adaptedFix
 import { adaptStack, type AdaptResult } from './adaptStack.ts'
 
 type Files = Readonly<Record<string, string>>
-const adapt = (text: string, otherFiles: Files = {}, choices: AdaptChoices = {}, env: Files = {}): AdaptResult =>
+const adapt = (
+  text: string,
+  otherFiles: Files = {},
+  choices: AdaptChoices = {},
+  env: Files = {},
+): AdaptResult =>
   adaptStack(sourceOf({ 'compose.yml': text, ...otherFiles }, undefined, env), 'shop', choices)
 // oxlint-disable-next-line typescript/no-unsafe-return -- parsed YAML is untyped
 const webOf = (adapted: AdaptResult) => dataOf(adapted).services.web

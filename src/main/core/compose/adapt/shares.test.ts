@@ -3,7 +3,13 @@ import { expect, it } from 'vitest'
 import { share as shareSchema, type ShareInput, type ShareProfile } from '../../../../shared/model/share.ts'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import { withSupportFiles, corpus, dataOf, idsOf, stackOf } from '../../../../testing/compose/adaptedFixture.ts'
+import {
+  withSupportFiles,
+  corpus,
+  dataOf,
+  idsOf,
+  stackOf,
+} from '../../../../testing/compose/adaptedFixture.ts'
 import { adaptStack } from './adaptStack.ts'
 
 const saved = (

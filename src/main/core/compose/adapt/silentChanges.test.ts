@@ -55,7 +55,9 @@ volumes: {certs: }
   })
 
   it('need a node name if no nodes are known, and no pinning if moved to a share', () => {
-    expect(titles(adaptForNodes(file('data'), []))).toContain('db: The service needs a fixed node for its data')
+    expect(titles(adaptForNodes(file('data'), []))).toContain(
+      'db: The service needs a fixed node for its data',
+    )
     expect(constraintsOf(adaptForNodes(file('data'), []))).toBeUndefined()
     const share = { 'volumes.data.driver': { way: 'nfs', text: 'nas:/data' } }
     expect(constraintsOf(adaptForNodes(file('data'), undefined, share))).toBeUndefined()

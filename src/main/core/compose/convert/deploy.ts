@@ -20,7 +20,10 @@ export function modeOf(context: ConvertContext, service: ComposeService): Json {
       return { Replicated: ifDefined('Replicas', replicas) }
     case 'replicated-job':
       return {
-        ReplicatedJob: { ...ifDefined('MaxConcurrent', replicas), ...ifDefined('TotalCompletions', replicas) },
+        ReplicatedJob: {
+          ...ifDefined('MaxConcurrent', replicas),
+          ...ifDefined('TotalCompletions', replicas),
+        },
       }
     case 'global':
       rejectReplicas()

@@ -14,8 +14,10 @@ import {
 } from './convertContext.ts'
 
 export type ObjectKind = 'secret' | 'config'
-const getDeclared = ({ file }: ConvertContext, kind: ObjectKind): Readonly<Record<string, ComposeFileObject>> =>
-  kind === 'secret' ? file.secrets : file.configs
+const getDeclared = (
+  { file }: ConvertContext,
+  kind: ObjectKind,
+): Readonly<Record<string, ComposeFileObject>> => (kind === 'secret' ? file.secrets : file.configs)
 
 /** Includes every declared object, even if no service uses it. */
 export function convertFileObjects(
@@ -53,7 +55,11 @@ const base64 = (data: Uint8Array | undefined): string =>
   data === undefined ? '' : Buffer.from(data).toString('base64')
 
 /** Builds ContainerSpec.Secrets or .Configs, sorted by Docker name. `withObjectIds` adds the IDs later. */
-export function convertObjectReferences(context: ConvertContext, service: ComposeService, kind: ObjectKind): Json[] {
+export function convertObjectReferences(
+  context: ConvertContext,
+  service: ComposeService,
+  kind: ObjectKind,
+): Json[] {
   const uses = (kind === 'secret' ? service.secrets : service.configs) ?? []
   const found: { readonly name: string; readonly entry: Json }[] = uses.flatMap((use) => {
     const name = nameOf(context, service, kind, use.source, [`${kind}s`])
@@ -115,7 +121,9 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
 /** Builds Privileges.CredentialSpec. `Config` holds the Docker name until the ID is known. */
 export function credentialSpec(context: ConvertContext, service: ComposeService): Json | null {
   const spec = service.credential_spec ?? {}
-  const sources = (['config', 'file', 'registry'] as const).filter((source) => nonEmpty(spec[source]) !== undefined)
+  const sources = (['config', 'file', 'registry'] as const).filter(
+    (source) => nonEmpty(spec[source]) !== undefined,
+  )
   if (sources.length === 0) return null
   if (sources.length > 1) {
     context.report(
@@ -166,7 +174,12 @@ export function withObjectIds(spec: Json, ids: ObjectIds): Json {
   const template = spec['TaskTemplate']
   const container = isJsonObject(template) ? template['ContainerSpec'] : undefined
   if (!isJsonObject(template) || !isJsonObject(container)) return spec
-  const fillIds = (list: unknown, idKey: string, nameKey: string, idsByName: Readonly<Record<string, string>>) =>
+  const fillIds = (
+    list: unknown,
+    idKey: string,
+    nameKey: string,
+    idsByName: Readonly<Record<string, string>>,
+  ) =>
     Array.isArray(list)
       ? list.map((each: unknown) =>
           isJsonObject(each) ? { ...each, [idKey]: idsByName[String(each[nameKey])] ?? '' } : each,
@@ -203,7 +216,9 @@ export function usedObjects(spec: Json): {
   const template = spec['TaskTemplate']
   const container = isJsonObject(template) ? template['ContainerSpec'] : undefined
   const names = (list: unknown, key: string): string[] =>
-    Array.isArray(list) ? list.flatMap((each: unknown) => (isJsonObject(each) ? [String(each[key])] : [])) : []
+    Array.isArray(list)
+      ? list.flatMap((each: unknown) => (isJsonObject(each) ? [String(each[key])] : []))
+      : []
   if (!isJsonObject(container)) return { secrets: [], configs: [] }
   return {
     secrets: [...new Set(names(container['Secrets'], 'SecretName'))],

@@ -173,7 +173,8 @@ export function imageProblem(reference: string): string | null {
   const first = slash === -1 ? '' : named.slice(0, slash)
   const isHost = /[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first
   // A host with an underscore, as in my_registry.lan/app, is parsed as a path component.
-  if (isHost && !hostPattern.test(first) && !componentPattern.test(first)) return `${first} is not a valid registry name.`
+  if (isHost && !hostPattern.test(first) && !componentPattern.test(first))
+    return `${first} is not a valid registry name.`
   const rest = isHost ? named.slice(slash + 1) : named
   const colon = rest.lastIndexOf(':')
   const tag = colon > rest.lastIndexOf('/') ? rest.slice(colon + 1) : null
@@ -181,7 +182,8 @@ export function imageProblem(reference: string): string | null {
   if (tag !== null && !tagPattern.test(tag))
     return tag === '' ? 'the tag is empty.' : `${tag} is not a valid tag.`
   if (path.toLowerCase() !== path) return 'its name contains uppercase letters.'
-  if (!path.split('/').every((each) => componentPattern.test(each))) return `${path} is not a valid image name.`
+  if (!path.split('/').every((each) => componentPattern.test(each)))
+    return `${path} is not a valid image name.`
   return path.length > 255 ? 'its name is longer than 255 characters.' : null
 }
 

@@ -65,8 +65,12 @@ describe('a second deploy', () => {
     }
     const lookups: string[] = []
     const requests = [
-      ...file.secrets.map(({ name: key, body }) => toRecorded('secrets', objectRequest(findByName(secrets, key), body))),
-      ...file.configs.map(({ name: key, body }) => toRecorded('configs', objectRequest(findByName(configs, key), body))),
+      ...file.secrets.map(({ name: key, body }) =>
+        toRecorded('secrets', objectRequest(findByName(secrets, key), body)),
+      ),
+      ...file.configs.map(({ name: key, body }) =>
+        toRecorded('configs', objectRequest(findByName(configs, key), body)),
+      ),
       ...file.services.map(({ name: key, spec }) => {
         const current = findByName(services, key)
         const image = imageOf(spec)

@@ -31,7 +31,11 @@ export type SpecRequest =
   | { readonly kind: 'update'; readonly id: string; readonly version: number; readonly body: Json }
 
 /** Whether the CLI would look up the image digest in the registry before sending the service. */
-export function shouldResolveImage(live: LiveObject | null, desired: Json, resolveImage: ResolveImage): boolean {
+export function shouldResolveImage(
+  live: LiveObject | null,
+  desired: Json,
+  resolveImage: ResolveImage,
+): boolean {
   switch (resolveImage) {
     case 'always':
       return true

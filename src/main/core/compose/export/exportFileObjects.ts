@@ -1,6 +1,13 @@
 // Exports a service's secret and config references and their top-level declarations.
 import { namespaceLabel } from '../convert/convertContext.ts'
-import { type ExportContext, omitEmpty, findFileObject, type Tree, omitDefault, omitKeys } from './exportContext.ts'
+import {
+  type ExportContext,
+  omitEmpty,
+  findFileObject,
+  type Tree,
+  omitDefault,
+  omitKeys,
+} from './exportContext.ts'
 import type { LiveContainer, LiveFileObject } from './liveSchemas.ts'
 import { stripStackPrefix } from './names.ts'
 

@@ -2,7 +2,14 @@
 import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
 import { namespaceLabel } from '../convert/convertContext.ts'
-import { type ExportContext, omitEmpty, omitIfUnset, type Tree, omitDefault, omitKeys } from './exportContext.ts'
+import {
+  type ExportContext,
+  omitEmpty,
+  omitIfUnset,
+  type Tree,
+  omitDefault,
+  omitKeys,
+} from './exportContext.ts'
 import type { LiveMount, LiveService } from './liveSchemas.ts'
 import { stripStackPrefix } from './names.ts'
 import { variablePlaceholder, formatComposeBytes } from './formatStackFile.ts'
@@ -39,7 +46,11 @@ function exportMount(context: ExportContext, service: LiveService, mount: LiveMo
 }
 
 /** Returns null if the short syntax would lose information or be ambiguous. */
-function toShortSyntax(mount: LiveMount, source: string | undefined, extraOptions: readonly string[]): string | null {
+function toShortSyntax(
+  mount: LiveMount,
+  source: string | undefined,
+  extraOptions: readonly string[],
+): string | null {
   const isPath = (path: string): boolean => /^\/[^:]*$/.test(path)
   if (mount.Type !== 'volume' && mount.Type !== 'bind') return null
   if (!isPath(mount.Target) || (mount.Type === 'bind' && !isPath(source ?? ''))) return null

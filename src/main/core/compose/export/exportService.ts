@@ -12,7 +12,13 @@ import {
   omitKeys,
   exportDuration,
 } from './exportContext.ts'
-import type { LiveNetwork, LiveService, LiveResources, LiveUpdateConfig, LiveContainer } from './liveSchemas.ts'
+import type {
+  LiveNetwork,
+  LiveService,
+  LiveResources,
+  LiveUpdateConfig,
+  LiveContainer,
+} from './liveSchemas.ts'
 import { containerFields, healthcheckFields } from '../load/service.ts'
 import { exportMounts } from './exportMounts.ts'
 import { stripStackPrefix } from './names.ts'
@@ -63,7 +69,10 @@ export function exportService(context: ExportContext, service: LiveService, key:
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [running = ''] = container.Image.split('@')
   const declared = service.Spec.Labels[imageLabel] ?? ''
-  if (declared !== '' && (declared === container.Image || toFamiliarImage(declared).split('@')[0] === running))
+  if (
+    declared !== '' &&
+    (declared === container.Image || toFamiliarImage(declared).split('@')[0] === running)
+  )
     return declared
   if (running.includes(':') && container.Image.includes('@')) {
     if (live.stack === null || declared !== '') {
@@ -150,7 +159,8 @@ function exportDeploy(context: ExportContext, service: LiveService): Tree | unde
   return omitIfUnset({
     ...exportMode(context, service),
     labels: omitEmpty(omitKeys(Spec.Labels, namespaceLabel, imageLabel)),
-    endpoint_mode: Spec.EndpointSpec?.Mode === 'vip' ? undefined : omitDefault(Spec.EndpointSpec?.Mode ?? '', ''),
+    endpoint_mode:
+      Spec.EndpointSpec?.Mode === 'vip' ? undefined : omitDefault(Spec.EndpointSpec?.Mode ?? '', ''),
     placement: omitIfUnset({
       constraints: omitEmpty(template.Placement?.Constraints),
       preferences: omitEmpty(
@@ -199,7 +209,10 @@ function exportResources(context: ExportContext, { Spec }: LiveService): Tree | 
   )
   return omitIfUnset({
     limits: omitIfUnset({ ...exportCpuAndMemory(Limits), pids }),
-    reservations: omitIfUnset({ ...exportCpuAndMemory(Reservations), generic_resources: omitEmpty(discrete) }),
+    reservations: omitIfUnset({
+      ...exportCpuAndMemory(Reservations),
+      generic_resources: omitEmpty(discrete),
+    }),
   })
 }
 

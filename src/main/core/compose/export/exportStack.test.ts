@@ -295,7 +295,9 @@ configs:
       {},
       { Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 9 } } },
     )
-    expect(exportStack(live({ services: [unsupported, job], pools: { ranges: [], size: 24 } })).notes).toEqual([
+    expect(
+      exportStack(live({ services: [unsupported, job], pools: { ranges: [], size: 24 } })).notes,
+    ).toEqual([
       'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, it runs all of them at once.',
       'shop_web has a seccomp profile, no-new-privileges, an OOM score, which a stack file cannot express.',
       'The mount on /b of shop_web has NonRecursive, which a stack file cannot express.',
@@ -350,7 +352,12 @@ describe('sizes and CPU values', () => {
       '1000b',
       '2K',
     ])
-    expect([500_000_000, 2e9, 1, 1_250_000_000].map(formatNanoCpus)).toEqual(['0.5', '2', '0.000000001', '1.25'])
+    expect([500_000_000, 2e9, 1, 1_250_000_000].map(formatNanoCpus)).toEqual([
+      '0.5',
+      '2',
+      '0.000000001',
+      '1.25',
+    ])
   })
 })
 

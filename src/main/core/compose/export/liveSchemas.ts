@@ -173,7 +173,12 @@ export const liveService = z.looseObject({
       .looseObject({
         Mode: text,
         Ports: list(
-          z.looseObject({ Protocol: text, TargetPort: numberOrZero, PublishedPort: numberOrZero, PublishMode: text }),
+          z.looseObject({
+            Protocol: text,
+            TargetPort: numberOrZero,
+            PublishedPort: numberOrZero,
+            PublishMode: text,
+          }),
         ),
       })
       .nullish(),

@@ -97,7 +97,9 @@ async function readServices(
   if (stack === undefined) {
     throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
-  const listed = await listObjects(engine, '/services', liveService, signal, { label: [`${stackLabel}=${stack}`] })
+  const listed = await listObjects(engine, '/services', liveService, signal, {
+    label: [`${stackLabel}=${stack}`],
+  })
   const services = listed.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
   if (services.length === 0)
     throw new AppError('engine.notFound', `The stack ${stack} does not exist or has no services.`)

@@ -9,10 +9,15 @@ export function renderForDiff(
   live: LiveStack,
   requests: StackRequests,
 ): { readonly live: string; readonly files: string } {
-  const objects = (declared: StackRequests['secrets'], deployed: LiveStack['secrets']): LiveStack['secrets'] => [
+  const objects = (
+    declared: StackRequests['secrets'],
+    deployed: LiveStack['secrets'],
+  ): LiveStack['secrets'] => [
     ...declared.map(({ name, body }) => liveFileObject.parse({ ID: name, Spec: { ...body, Name: name } })),
     // Keep external objects so that references resolve. The stack's own objects come only from the files.
-    ...deployed.filter(({ Spec }) => !belongsToStack(Spec.Labels, live) && !declared.some(({ name }) => name === Spec.Name)),
+    ...deployed.filter(
+      ({ Spec }) => !belongsToStack(Spec.Labels, live) && !declared.some(({ name }) => name === Spec.Name),
+    ),
   ]
   const desired: LiveStack = {
     ...live,

@@ -25,7 +25,9 @@ const normalize = (requests: readonly RecordedRequest[]): unknown =>
       .filter(({ path }) => path !== '/secrets/create')
       .map(({ path, body }) => [
         `${path} ${nameOf(body)}`,
-        path === '/services/create' ? sortUnstableLists(normalizeSpec(body)) : withoutDefaultDriver(omitEmptyValues(body)),
+        path === '/services/create'
+          ? sortUnstableLists(normalizeSpec(body))
+          : withoutDefaultDriver(omitEmptyValues(body)),
       ]),
   )
 

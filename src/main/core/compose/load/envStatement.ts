@@ -29,7 +29,12 @@ const quotedPatterns = {
 }
 
 /** @param at the offset of the start of a line */
-export function parseEnvStatement(text: string, at: number, lookup: EscapedLookup, onStrayDollar: OnStrayDollar): EnvStatement {
+export function parseEnvStatement(
+  text: string,
+  at: number,
+  lookup: EscapedLookup,
+  onStrayDollar: OnStrayDollar,
+): EnvStatement {
   assignmentPattern.lastIndex = at
   const { name = null, sign } = assignmentPattern.exec(text)?.groups ?? {}
   if (name === null || sign === undefined) {

@@ -64,7 +64,9 @@ export class Files {
 
   /** The path on the computer where the CLI would run. */
   absolute(path: string): string {
-    return this.root === null ? resolveInFolder(this.folder, path) : resolveInFolder(resolveInFolder(this.root, this.folder), path)
+    return this.root === null
+      ? resolveInFolder(this.folder, path)
+      : resolveInFolder(resolveInFolder(this.root, this.folder), path)
   }
 
   /** Converts a relative or absolute path to a path from the project root. */

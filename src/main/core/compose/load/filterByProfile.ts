@@ -19,7 +19,10 @@ export function filterByProfile(
   const profilesByService = new Map<string, string[]>()
   for (const tree of trees) {
     for (const { key, value } of entriesOf(at(interpolate(tree, variables, new Problems()), 'services')))
-      profilesByService.set(key, [...(profilesByService.get(key) ?? []), ...(textOrTextsOf(at(value, 'profiles')) ?? [])])
+      profilesByService.set(key, [
+        ...(profilesByService.get(key) ?? []),
+        ...(textOrTextsOf(at(value, 'profiles')) ?? []),
+      ])
   }
   const isEnabled = ({ key }: Entry): boolean => {
     const profiles = profilesByService.get(key) ?? []

@@ -24,7 +24,9 @@ function interpolateTree(tree: Tree, path: Path, variables: Variables, problems:
         ? interpolateLeaf(tree, tree.value, path, variables, problems)
         : tree
     case 'list': {
-      const items = tree.items.map((each, index) => interpolateTree(each, [...path, index], variables, problems))
+      const items = tree.items.map((each, index) =>
+        interpolateTree(each, [...path, index], variables, problems),
+      )
       return items.every((each, index) => each === tree.items[index]) ? tree : { ...tree, items }
     }
     case 'map': {
@@ -42,7 +44,13 @@ function interpolateTree(tree: Tree, path: Path, variables: Variables, problems:
   }
 }
 
-function interpolateLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, problems: Problems): Leaf {
+function interpolateLeaf(
+  leaf: Leaf,
+  text: string,
+  path: Path,
+  variables: Variables,
+  problems: Problems,
+): Leaf {
   const { text: after, uses, issues, lastValidAt } = substitute(text, variables.lookup)
   for (const { name, fallback, required } of uses) {
     const span = spanOf(leaf, name)

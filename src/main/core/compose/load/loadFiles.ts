@@ -64,9 +64,13 @@ function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, probl
 }
 
 /** The explicitly set variables plus those from .env. */
-export const variablesOf = (source: StackSource): Variables => createLoadContext(source, new Problems()).variables
+export const variablesOf = (source: StackSource): Variables =>
+  createLoadContext(source, new Problems()).variables
 
-function createLoadContext(source: StackSource, problems: Problems): Pick<LoadedFiles, 'files' | 'variables'> {
+function createLoadContext(
+  source: StackSource,
+  problems: Problems,
+): Pick<LoadedFiles, 'files' | 'variables'> {
   const { origin } = source
   const given = origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
   // The CLI resolves paths from the files' folder, regardless of the shell's working directory.

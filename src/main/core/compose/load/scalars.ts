@@ -59,7 +59,8 @@ function resolvePlain(text: string): ResolvedScalar {
   if (nullLiterals.has(text)) return { value: null, shown: '', type: 'nothing' }
   if (trueLiterals.has(text)) return { value: true, shown: 'true', type: 'flag' }
   if (falseLiterals.has(text)) return { value: false, shown: 'false', type: 'flag' }
-  if (legacyTrue.test(text) || legacyFalse.test(text)) return { ...asText(text), legacyBoolean: legacyTrue.test(text) }
+  if (legacyTrue.test(text) || legacyFalse.test(text))
+    return { ...asText(text), legacyBoolean: legacyTrue.test(text) }
   if (!/^[-+.\d]/.test(text)) return asText(text)
   if (infinite.test(text)) return asFloat(text.startsWith('-') ? -Infinity : Infinity)
   if (notANumber.test(text)) return asFloat(NaN)

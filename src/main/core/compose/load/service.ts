@@ -72,7 +72,10 @@ export const mergeService = (base: ComposeService, override: ComposeService): Co
   ignored: [...new Set([...base.ignored, ...override.ignored])],
 })
 
-function readFields<T extends object>(rules: FieldRules<T>, { tree, path, ...rest }: ReadContext): Partial<T> {
+function readFields<T extends object>(
+  rules: FieldRules<T>,
+  { tree, path, ...rest }: ReadContext,
+): Partial<T> {
   const result: Partial<T> = {}
   if (tree === undefined) return result
   for (const key in rules) {
@@ -82,7 +85,11 @@ function readFields<T extends object>(rules: FieldRules<T>, { tree, path, ...res
   return result
 }
 
-function mergeFields<T extends object>(rules: FieldRules<T>, base: Partial<T>, override: Partial<T>): Partial<T> {
+function mergeFields<T extends object>(
+  rules: FieldRules<T>,
+  base: Partial<T>,
+  override: Partial<T>,
+): Partial<T> {
   const result: Partial<T> = {}
   for (const key in rules) {
     const value = rules[key].merge(base[key] ?? undefined, override[key] ?? undefined)
@@ -92,7 +99,11 @@ function mergeFields<T extends object>(rules: FieldRules<T>, base: Partial<T>, o
 }
 
 const apiField = <T>(field: string, rule: FieldRule<T>): FieldRule<T> => ({ ...rule, field })
-const apiFieldEvenIfEmpty = <T>(field: string, rule: FieldRule<T>): FieldRule<T> => ({ ...rule, field, sendIfEmpty: true })
+const apiFieldEvenIfEmpty = <T>(field: string, rule: FieldRule<T>): FieldRule<T> => ({
+  ...rule,
+  field,
+  sendIfEmpty: true,
+})
 
 /** Converts the keys that map directly to a Docker API field. */
 function toEngine<T extends object>(rules: FieldRules<T>, value: Partial<T>): Json {
@@ -121,7 +132,9 @@ function fromEngine<T extends object>(rules: FieldRules<T>, apiValue: Json): Rec
 
 /** The later value wins unless it is empty, 0 or false. */
 const lastNonEmpty = <T extends string | number | boolean>(base: T | undefined, override: T | undefined) =>
-  override === undefined || (base !== undefined && (override === '' || override === 0 || override === false)) ? base : override
+  override === undefined || (base !== undefined && (override === '' || override === 0 || override === false))
+    ? base
+    : override
 
 const lastDefined = <T>(base: T | undefined, override: T | undefined): T | undefined => override ?? base
 
@@ -170,7 +183,10 @@ const duration: FieldRule<number> = {
   merge: lastNonEmpty,
   format: (apiValue) => (typeof apiValue === 'number' ? formatDuration(apiValue) : undefined),
 }
-const count: FieldRule<number> = { read: ({ reader, tree, path }) => reader.count(tree, path), merge: lastDefined }
+const count: FieldRule<number> = {
+  read: ({ reader, tree, path }) => reader.count(tree, path),
+  merge: lastDefined,
+}
 const texts: FieldRule<readonly string[]> = { read: ({ tree }) => textsOf(tree), merge: append }
 const textOrTexts: FieldRule<readonly string[]> = { read: ({ tree }) => textOrTextsOf(tree), merge: append }
 const mapping: FieldRule<Mapping> = { read: ({ tree }) => mappingOf(tree), merge: mergeShallow }
@@ -256,7 +272,10 @@ const serviceRules: FieldRules<Omit<ComposeService, 'name' | 'ignored'>> = {
   stop_grace_period: apiFieldEvenIfEmpty('StopGracePeriod', duration),
   sysctls: apiField('Sysctls', mapping),
   // `default` is implied, so it is not exported.
-  isolation: { ...apiField('Isolation', text), format: (apiValue) => (apiValue === 'default' ? undefined : apiValue) },
+  isolation: {
+    ...apiField('Isolation', text),
+    format: (apiValue) => (apiValue === 'default' ? undefined : apiValue),
+  },
   cap_add: texts,
   cap_drop: texts,
   configs: {
@@ -391,7 +410,10 @@ function ulimitsOf({ reader, tree, path }: ReadContext): ComposeService['ulimits
   return result
 }
 
-function genericOf(reader: ValueReader, tree: Tree): NonNullable<ComposeResources['generic_resources']>[number] {
+function genericOf(
+  reader: ValueReader,
+  tree: Tree,
+): NonNullable<ComposeResources['generic_resources']>[number] {
   const spec = at(tree, 'discrete_resource_spec')
   if (spec?.kind !== 'map') return {}
   const kind = textOf(at(spec, 'kind')) ?? ''

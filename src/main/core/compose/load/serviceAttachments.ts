@@ -10,7 +10,16 @@ import type {
 import type { Files } from './files.ts'
 import { isAbsolute, parseMount } from './mountSpec.ts'
 import type { Path } from './problems.ts'
-import { child, flagOf, optionalField, mappingOf, type ValueReader, setOwn, textOf, textsOf } from './valueReader.ts'
+import {
+  child,
+  flagOf,
+  optionalField,
+  mappingOf,
+  type ValueReader,
+  setOwn,
+  textOf,
+  textsOf,
+} from './valueReader.ts'
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
 import type { Lookup } from './variables.ts'
 
@@ -229,17 +238,25 @@ export function parsePorts(text: string): ParsedPorts {
   const targetRange = parseRange(target)
   if (targetRange === null) return { fault: `${target} is not a port from 0 to 65535` }
   const publishedRange = published === '' ? null : parseRange(published)
-  if (published !== '' && publishedRange === null) return { fault: `${published} is not a port from 0 to 65535` }
+  if (published !== '' && publishedRange === null)
+    return { fault: `${published} is not a port from 0 to 65535` }
   if (!['tcp', 'udp', 'sctp'].includes(protocol)) return { fault: `${protocol} is not a supported protocol` }
   if (address !== '' && !isAddress(address)) return { fault: `${address} is not a valid IP address` }
   const count = targetRange.to - targetRange.from
   if (publishedRange !== null && publishedRange.to - publishedRange.from !== count && count !== 0) {
     return { fault: 'the two ranges have different lengths' }
   }
-  return { ports: expandRanges(targetRange, publishedRange, protocol), address: /^[0.:]*$/.test(address) ? null : address }
+  return {
+    ports: expandRanges(targetRange, publishedRange, protocol),
+    address: /^[0.:]*$/.test(address) ? null : address,
+  }
 }
 
-function expandRanges(targetRange: Range, publishedRange: Range | null, protocol: string): readonly ComposePort[] {
+function expandRanges(
+  targetRange: Range,
+  publishedRange: Range | null,
+  protocol: string,
+): readonly ComposePort[] {
   const toPort = (target: number, published: number): ComposePort => ({
     mode: 'ingress',
     target,
@@ -251,7 +268,9 @@ function expandRanges(targetRange: Range, publishedRange: Range | null, protocol
     return numbers(publishedRange).map((published) => toPort(targetRange.from, published))
   }
   return numbers(targetRange)
-    .map((target) => toPort(target, publishedRange === null ? 0 : publishedRange.from + target - targetRange.from))
+    .map((target) =>
+      toPort(target, publishedRange === null ? 0 : publishedRange.from + target - targetRange.from),
+    )
     .toSorted((a, b) => compare(`${a.target}/${protocol}`, `${b.target}/${protocol}`))
 }
 

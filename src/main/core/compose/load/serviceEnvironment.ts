@@ -43,7 +43,8 @@ export function environmentOf(
     const text = decodeText(stackFile, context.problems)
     if (text !== null) readLines(context, text, fromFiles)
   }
-  for (const { name, span } of findBareNames(at(service, 'environment'))) context.onPassThrough(name, placeOf(span))
+  for (const { name, span } of findBareNames(at(service, 'environment')))
+    context.onPassThrough(name, placeOf(span))
   for (const item of itemsOf(at(service, 'environment'))) {
     warnAboutQuotes(context.problems, [...path, 'environment'], item.span, textOf(item) ?? '')
   }

@@ -6,7 +6,11 @@ import { textOf, textsOf } from './valueReader.ts'
 import { at, entriesOf, placeOf, type Tree } from './tree.ts'
 
 /** Uses the merged file if loading succeeded, and falls back to the individual trees. */
-export function buildStackCheck(loaded: LoadedFiles, file: ComposeFile | null, fitsSwarm: boolean): StackCheck {
+export function buildStackCheck(
+  loaded: LoadedFiles,
+  file: ComposeFile | null,
+  fitsSwarm: boolean,
+): StackCheck {
   const names = (section: string): string[] => [
     ...new Set(loaded.trees.flatMap((tree) => entriesOf(at(tree, section)).map((entry) => entry.key))),
   ]
@@ -32,7 +36,10 @@ function servicesOf(trees: readonly Tree[], file: ComposeFile | null): StackChec
     found.set(entry.key, { name: entry.key, image, place: before?.place ?? placeOf(entry.keySpan) })
   }
   const merged = new Map(file?.services.map((service) => [service.name, service.image]))
-  return [...found.values()].map((service) => ({ ...service, image: merged.get(service.name) ?? service.image }))
+  return [...found.values()].map((service) => ({
+    ...service,
+    image: merged.get(service.name) ?? service.image,
+  }))
 }
 
 const profilesOf = (trees: readonly Tree[]): string[] => [

@@ -58,7 +58,13 @@ export function substitute(text: string, lookup: Lookup): Substitution {
     uses.push(expansion.use)
     if (expansion.foreign) issues.push({ kind: 'foreign', at, written })
     if (expansion.reason !== null) {
-      issues.push({ kind: 'missing', at, name: expansion.use.name, reason: expansion.reason, empty: expansion.empty })
+      issues.push({
+        kind: 'missing',
+        at,
+        name: expansion.use.name,
+        reason: expansion.reason,
+        empty: expansion.empty,
+      })
     } else if (!expansion.foreign) lastValidAt = at
     return expansion.text
   })

@@ -48,7 +48,15 @@ function readNameAndExternal(
       )
     }
   }
-  return { name: externalName === '' ? (explicitName === undefined || explicitName === '' ? name : explicitName) : externalName, external: true }
+  return {
+    name:
+      externalName === ''
+        ? explicitName === undefined || explicitName === ''
+          ? name
+          : explicitName
+        : externalName,
+    external: true,
+  }
 }
 
 export const networksOf = (

@@ -5,7 +5,10 @@ import type { Path, Problems } from './problems.ts'
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
 
 /** Returns `{ key: value }`, or `{}` if the value is undefined. */
-export const optionalField = <K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } => {
+export const optionalField = <K extends string, V>(
+  key: K,
+  value: V | undefined,
+): { readonly [P in K]?: V } => {
   const result: { [P in K]?: V } = {}
   if (value !== undefined) result[key] = value
   return result
@@ -45,7 +48,11 @@ export function nullableMappingOf(tree: Tree | undefined): NullableMapping | und
   for (const item of itemsOf(tree)) {
     const text = textOf(item) ?? ''
     const equalsIndex = text.indexOf('=')
-    setOwn(found, equalsIndex === -1 ? text : text.slice(0, equalsIndex), equalsIndex === -1 ? null : text.slice(equalsIndex + 1))
+    setOwn(
+      found,
+      equalsIndex === -1 ? text : text.slice(0, equalsIndex),
+      equalsIndex === -1 ? null : text.slice(equalsIndex + 1),
+    )
   }
   return found
 }

@@ -92,4 +92,6 @@ const escapedQuote = "\u0001'"
 
 /** In double quotes, the CLI accepts \' and rejects \/. The `yaml` parser does the opposite. */
 const withGoEscapes = (quoted: string): string =>
-  quoted.replace(/\\(.)/gs, (pair, character) => (character === "'" ? escapedQuote : character === '/' ? "\\'" : pair))
+  quoted.replace(/\\(.)/gs, (pair, character) =>
+    character === "'" ? escapedQuote : character === '/' ? "\\'" : pair,
+  )

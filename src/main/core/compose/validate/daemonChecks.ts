@@ -38,7 +38,8 @@ export function warnAboutDaemonRejections(
     )
   }
   for (const [name, { driver = '', external }] of Object.entries(file.networks)) {
-    if (external === true || !localDrivers.includes(driver) || !file.services.some(usesNetwork(name))) continue
+    if (external === true || !localDrivers.includes(driver) || !file.services.some(usesNetwork(name)))
+      continue
     report(
       ['networks', name],
       [

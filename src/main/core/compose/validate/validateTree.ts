@@ -178,7 +178,11 @@ class Checker {
       return
     }
     if (shape.names?.pattern.test(key) === true) return this.check(value, shape.names.shape, keyPath)
-    if (shape.names?.strict === false || (shape.allowsUnknownSince !== undefined && shape.allowsUnknownSince <= this.#minor)) return
+    if (
+      shape.names?.strict === false ||
+      (shape.allowsUnknownSince !== undefined && shape.allowsUnknownSince <= this.#minor)
+    )
+      return
     if (known !== undefined) return this.#reportTooNewKey(entry, known.shape.since ?? 0, keyPath)
     this.#reportUnknownKey(entry, shape, path)
   }
@@ -223,7 +227,9 @@ class Checker {
         'name',
         keyPath,
         keySpan,
-        key === '' ? `A name in ${location} is empty.` : `${truncate(key)} is not a valid name in ${location}.`,
+        key === ''
+          ? `A name in ${location} is empty.`
+          : `${truncate(key)} is not a valid name in ${location}.`,
         'Names can contain only letters, digits, periods, underscores and hyphens.',
       )
       return
@@ -234,7 +240,9 @@ class Checker {
     )
     const hint =
       misplacedKeyHint(key) ??
-      (suggestion === null ? 'Remove it, or prefix it with x- if it is a custom key.' : `Did you mean ${suggestion}?`)
+      (suggestion === null
+        ? 'Remove it, or prefix it with x- if it is a custom key.'
+        : `Did you mean ${suggestion}?`)
     this.#problems.error('unknownKey', keyPath, keySpan, `Unknown key ${truncate(key)} in ${location}.`, hint)
   }
 }

@@ -95,7 +95,8 @@ const MAX_OBJECTS_PER_CHANGE = 2_000
 /** Splits a large change into its first chunk and the rest. Only the last chunk is marked as synced. */
 export function splitChange(change: ClusterChange): readonly [ClusterChange, ClusterChange | null] {
   const { nodes = [], services = [], networks = [], tasks = [], ...rest } = change
-  if (nodes.length + services.length + networks.length + tasks.length <= MAX_OBJECTS_PER_CHANGE) return [change, null]
+  if (nodes.length + services.length + networks.length + tasks.length <= MAX_OBJECTS_PER_CHANGE)
+    return [change, null]
   let capacity = MAX_OBJECTS_PER_CHANGE
   const cut = <T>(list: readonly T[]): readonly [T[], T[]] => {
     const count = Math.min(capacity, list.length)

@@ -66,7 +66,9 @@ export class ClusterPoller {
    */
   isCurrent(moment: number): boolean {
     const { began, took } = this.#lastPoll
-    return began >= moment || (this.#requestedAt < began && performance.now() - began <= MAX_AGE_FACTOR * took)
+    return (
+      began >= moment || (this.#requestedAt < began && performance.now() - began <= MAX_AGE_FACTOR * took)
+    )
   }
 
   request(requested: Partial<PollRequest>): void {
@@ -82,7 +84,11 @@ export class ClusterPoller {
    * Reads everything that is requested or due, and passes the next snapshot to `apply`.
    * @param current returns the latest snapshot, which may be replaced while a request is in progress
    */
-  async poll(current: () => FeedSnapshot, apply: (next: FeedSnapshot) => void, signal: AbortSignal): Promise<void> {
+  async poll(
+    current: () => FeedSnapshot,
+    apply: (next: FeedSnapshot) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
     const now = Date.now()
     const began = performance.now()
     const requested = this.#requested
@@ -127,7 +133,8 @@ export class ClusterPoller {
   /** Docker keeps counting tasks on a down node, and a partial snapshot does not know which services ran there. */
   async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
-    for (const id of await findServicesOnNodes(this.#engine, lost, signal)) this.#scheduler.touch(id, Date.now())
+    for (const id of await findServicesOnNodes(this.#engine, lost, signal))
+      this.#scheduler.touch(id, Date.now())
   }
 
   #applyNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
@@ -151,7 +158,8 @@ export class ClusterPoller {
     }
     for (const service of snapshot.state.services.values()) {
       const hasDataThere = service.withoutData.some(({ node }) => nodes.has(node))
-      if (hasDataThere || isUnstable(service, snapshot.tasksOf.get(service.id))) this.#scheduler.touch(service.id, now)
+      if (hasDataThere || isUnstable(service, snapshot.tasksOf.get(service.id)))
+        this.#scheduler.touch(service.id, now)
     }
   }
 

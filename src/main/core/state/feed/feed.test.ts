@@ -223,7 +223,9 @@ describe('the task poll scheduler', () => {
       [...many(1000)].map(([id, service]) => [id, { ...service, running: 0, health: 'degraded' as const }]),
     )
     services.set('calm', sampleService({ id: 'calm', running: 0, desired: 0 }))
-    expect(new TaskPollScheduler().next(services, () => [], 10_000).length).toBeLessThanOrEqual(MAX_BATCHED_SERVICES)
+    expect(new TaskPollScheduler().next(services, () => [], 10_000).length).toBeLessThanOrEqual(
+      MAX_BATCHED_SERVICES,
+    )
   })
 
   it('picks changed and watched services on every poll', () => {

@@ -102,7 +102,11 @@ function withStartTimes(tasks: readonly Task[], before: readonly Task[] = []): r
 }
 
 /** @param before the tasks that the changed services had */
-function withRetainedTasks(snapshot: FeedSnapshot, changed: ReadonlySet<string>, before: FeedSnapshot['tasksOf']): FeedSnapshot {
+function withRetainedTasks(
+  snapshot: FeedSnapshot,
+  changed: ReadonlySet<string>,
+  before: FeedSnapshot['tasksOf'],
+): FeedSnapshot {
   const tasks = omitServiceTasks(snapshot.state.tasks, changed, before)
   const taskStates = new Map(snapshot.state.taskStates)
   for (const id of changed) {

@@ -50,7 +50,11 @@ export interface FollowClusterDeps {
  * Returns when the signal aborts, or when a partial snapshot is no longer enough.
  * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
-export async function followCluster(engine: Engine, deps: FollowClusterDeps, outer: AbortSignal): Promise<void> {
+export async function followCluster(
+  engine: Engine,
+  deps: FollowClusterDeps,
+  outer: AbortSignal,
+): Promise<void> {
   const inner = new AbortController()
   const signal = AbortSignal.any([outer, inner.signal])
   try {
@@ -113,7 +117,12 @@ interface EventSink {
  * Listens for events. If the stream closes, as when a proxy drops idle connections, it resumes from the last
  * event. An extra poll covers anything missed, without a full resync.
  */
-async function listen(engine: Engine, sink: EventSink, deps: FollowClusterDeps, signal: AbortSignal): Promise<void> {
+async function listen(
+  engine: Engine,
+  sink: EventSink,
+  deps: FollowClusterDeps,
+  signal: AbortSignal,
+): Promise<void> {
   let last: string | undefined
   for (let shortStreams = 0, isRetry = false; !signal.aborted; isRetry = true) {
     let opened: number | null = null
@@ -176,4 +185,5 @@ function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: FollowClus
 }
 
 /** Rejects when the promise does, and never resolves otherwise. */
-const rejectionOf = (promise: Promise<void>): Promise<never> => promise.then(() => new Promise<never>(() => {}))
+const rejectionOf = (promise: Promise<void>): Promise<never> =>
+  promise.then(() => new Promise<never>(() => {}))

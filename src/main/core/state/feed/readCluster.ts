@@ -12,7 +12,13 @@ import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
 import { streamRawServices } from '../read/rawServices.ts'
 import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
-import { requestAllTasks, listTasksOf, MAX_BATCHED_SERVICES, findServicesOnNodes, tasksByService } from '../read/tasksByService.ts'
+import {
+  requestAllTasks,
+  listTasksOf,
+  MAX_BATCHED_SERVICES,
+  findServicesOnNodes,
+  tasksByService,
+} from '../read/tasksByService.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 
 export interface SyncResult {
@@ -72,7 +78,8 @@ export async function readCluster(
     preview(withTasks(base, read, now).picture)
   }
   const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > LARGE_SWARM_TASKS
-  const suspectTasks = isSlow && early === null && !needsAll() ? await readSuspectTasks(engine, base, signal) : null
+  const suspectTasks =
+    isSlow && early === null && !needsAll() ? await readSuspectTasks(engine, base, signal) : null
   if (suspectTasks !== null) {
     const snapshot = await runInSlices(withAllTasks(base, suspectTasks, now))
     return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks }
@@ -81,7 +88,10 @@ export async function readCluster(
   const asked = early ?? requestAllTasks(engine, signal)
   const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
-  const isLate = await Promise.race([reading.then(() => false), pause(PREVIEW_DELAY_MS, signal).then(() => true)])
+  const isLate = await Promise.race([
+    reading.then(() => false),
+    pause(PREVIEW_DELAY_MS, signal).then(() => true),
+  ])
   if (isLate && !isSlow && !signal.aborted) await publishPreview()
   return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks }
 }
@@ -102,7 +112,11 @@ async function readSuspectTasks(
   return listTasksOf(engine, suspect, nodes, signal, Infinity)
 }
 
-function* withAllTasks(base: FeedSnapshot, tasksOf: FeedSnapshot['tasksOf'], now: number): SliceableWork<FeedSnapshot> {
+function* withAllTasks(
+  base: FeedSnapshot,
+  tasksOf: FeedSnapshot['tasksOf'],
+  now: number,
+): SliceableWork<FeedSnapshot> {
   const read = [...tasksOf]
   const chunks: FeedSnapshot[] = []
   for (let from = 0; from < read.length; from += SERVICES_PER_CHUNK) {

@@ -105,4 +105,5 @@ export const isUnstable = memoize((service: Service, tasks: readonly Task[] | un
   return tasks.filter((task) => task.phase === 'running').length !== service.running
 })
 
-const getBackoffMs = (unchangedPolls: number): number => (unchangedPolls < 3 ? 0 : Math.min(MAX_UNSTABLE_INTERVAL_MS, 1000 * (unchangedPolls - 2)))
+const getBackoffMs = (unchangedPolls: number): number =>
+  unchangedPolls < 3 ? 0 : Math.min(MAX_UNSTABLE_INTERVAL_MS, 1000 * (unchangedPolls - 2))

@@ -5,7 +5,10 @@ import type { Task } from '../../../../shared/model/task.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 /** The newest task of each slot, if it completed. Empty for jobs, because Docker counts their completions. */
-export function findCompletedTasks(service: Pick<Service, 'mode' | 'restart'>, tasks: readonly Task[]): Task[] {
+export function findCompletedTasks(
+  service: Pick<Service, 'mode' | 'restart'>,
+  tasks: readonly Task[],
+): Task[] {
   if (service.restart === 'any' || isJob(service)) return []
   const newest = new Map<string, Task>()
   for (const task of tasks) {

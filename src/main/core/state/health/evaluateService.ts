@@ -25,9 +25,7 @@ export function evaluateService(
   context: EvaluationContext,
 ): Service {
   const { now, exits, nodes } = context
-  const counted = isJob(service)
-    ? countJob(service, tasks, now)
-    : countReplicas(service, tasks, context)
+  const counted = isJob(service) ? countJob(service, tasks, now) : countReplicas(service, tasks, context)
   const slots = getCurrentExits(exits, service)
   const { restarts, atLeast } = countRestarts(slots)
   const evaluated = {
@@ -38,7 +36,9 @@ export function evaluateService(
   }
   const health = serviceHealthOf(
     // Docker never updates the rollback status of a job.
-    isJob(service) || isUpdateOver(evaluated, tasks) ? { ...evaluated, update: { state: 'completed' } } : evaluated,
+    isJob(service) || isUpdateOver(evaluated, tasks)
+      ? { ...evaluated, update: { state: 'completed' } }
+      : evaluated,
   )
   const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks) }
   const reason = serviceReason(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
@@ -89,12 +89,15 @@ function checkNoEligibleNode(
 
 function countReplicas(service: Service, tasks: readonly Task[], context: EvaluationContext): Service {
   const { mode } = service
-  const slots = new Map([...Map.groupBy(tasks, getSlotKey)].map(([slot, slotTasks]) => [slot, newestFirst(slotTasks)]))
+  const slots = new Map(
+    [...Map.groupBy(tasks, getSlotKey)].map(([slot, slotTasks]) => [slot, newestFirst(slotTasks)]),
+  )
   const done = new Set(findCompletedTasks(service, tasks).map(getSlotKey))
   const isWanted = (slotTasks: readonly Task[]): boolean => isNodeWanted(slotTasks, context)
   const completed = mode.kind === 'replicated' ? Math.min(done.size, mode.replicas) : done.size
   const open = [...slots].filter(
-    ([slot, slotTasks]) => !done.has(slot) && (mode.kind === 'global' ? isWanted(slotTasks) : !isScaledAway(slotTasks)),
+    ([slot, slotTasks]) =>
+      !done.has(slot) && (mode.kind === 'global' ? isWanted(slotTasks) : !isScaledAway(slotTasks)),
   )
   const desired = mode.kind === 'replicated' ? mode.replicas - completed : open.length
   const runs = ([, slotTasks]: readonly [string, readonly Task[]]): boolean =>
@@ -159,7 +162,11 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
 }
 
 /** It is normal for a job to have nothing running between two tasks or during an image pull. */
-function countOverdueJobTasks({ desired, running, updatedAt }: Service, tasks: readonly Task[], now: number): number {
+function countOverdueJobTasks(
+  { desired, running, updatedAt }: Service,
+  tasks: readonly Task[],
+  now: number,
+): number {
   const missing = Math.max(0, desired - running)
   const done = tasks.filter(({ phase }) => phase === 'complete').map(({ since }) => Date.parse(since))
   const lastStep = Math.max(Date.parse(updatedAt), ...done)

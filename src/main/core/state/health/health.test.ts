@@ -245,8 +245,9 @@ it.each([
 
 describe('the text of a finding', () => {
   const findingOf = (overrides: Parameters<typeof sampleService>[0]) =>
-    clusterHealth(sampleState({ nodes: [sampleManager('m1', true, true)], services: [sampleService(overrides)] }))
-      .reasons[0]
+    clusterHealth(
+      sampleState({ nodes: [sampleManager('m1', true, true)], services: [sampleService(overrides)] }),
+    ).reasons[0]
 
   it('says only once that an update is paused', () => {
     const reason = { plain: 'The update is paused: its health check fails', engine: null }

@@ -242,23 +242,25 @@ function checkRoutingMesh(state: ClusterState): Finding[] {
 }
 
 /** One finding per network. Clients that use other names are unaffected, so the cluster stays healthy. */
-const checkNameConflicts = memoize((services: ClusterState['services'], networks: ClusterState['networks']) => {
-  const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
-  const shared = sharedNames(services.values(), (network) => ids.get(network) ?? network)
-  return [...Map.groupBy(shared, ({ network }) => network)].map(([id, names]) => {
-    const network = networks.get(id)?.name ?? id
-    const [first] = names
-    const more =
-      names.length === 1 ? '' : ` and ${names.length - 1} more ${names.length === 2 ? 'name' : 'names'}`
-    return finding({
-      severity: 'ongoing',
-      kind: 'namesShared',
-      text: `in the network ${network}, ${first?.name ?? ''}${more} ${names.length === 1 ? 'resolves' : 'resolve'} to services of several stacks`,
-      because: `requests to ${first?.name ?? ''} may reach ${(first?.services ?? []).join(' or ')}`,
-      remedy: `Use the full service names as addresses, or disconnect one of the services from ${network}.`,
+const checkNameConflicts = memoize(
+  (services: ClusterState['services'], networks: ClusterState['networks']) => {
+    const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
+    const shared = sharedNames(services.values(), (network) => ids.get(network) ?? network)
+    return [...Map.groupBy(shared, ({ network }) => network)].map(([id, names]) => {
+      const network = networks.get(id)?.name ?? id
+      const [first] = names
+      const more =
+        names.length === 1 ? '' : ` and ${names.length - 1} more ${names.length === 2 ? 'name' : 'names'}`
+      return finding({
+        severity: 'ongoing',
+        kind: 'namesShared',
+        text: `in the network ${network}, ${first?.name ?? ''}${more} ${names.length === 1 ? 'resolves' : 'resolve'} to services of several stacks`,
+        because: `requests to ${first?.name ?? ''} may reach ${(first?.services ?? []).join(' or ')}`,
+        remedy: `Use the full service names as addresses, or disconnect one of the services from ${network}.`,
+      })
     })
-  })
-})
+  },
+)
 
 /** Ids of down nodes whose host (same name and address) has rejoined as a new node. */
 function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
@@ -268,7 +270,8 @@ function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
   if (down.length === 0) return new Set()
   const machineOf = ({ hostname, address }: SwarmNode): string => `${hostname} ${address}`
   const ready = new Map(nodes.filter(({ state }) => state === 'ready').map((node) => [machineOf(node), node]))
-  const isReplaced = (node: SwarmNode): boolean => (ready.get(machineOf(node))?.createdAt ?? '') > node.createdAt
+  const isReplaced = (node: SwarmNode): boolean =>
+    (ready.get(machineOf(node))?.createdAt ?? '') > node.createdAt
   return new Set(down.filter(isReplaced).map(({ id }) => id))
 }
 
@@ -363,7 +366,10 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
 }
 
 /** Reports a service that moved away from the node that holds its local volume. */
-function checkDataLocation({ id, name, data, withoutData }: Service, nodes: ClusterState['nodes']): Finding[] {
+function checkDataLocation(
+  { id, name, data, withoutData }: Service,
+  nodes: ClusterState['nodes'],
+): Finding[] {
   if (withoutData.length === 0) return []
   const on = [...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12)))]
   const volumes = data.localVolumes.join(', ')

@@ -49,7 +49,9 @@ describe('why a mount failed', () => {
   })
 
   it('interprets "host is down" from CIFS as a server that supports only SMB 1', () => {
-    expect(parseMountFailure(mountError('host is down', '//files/team', 'addr=files,username=web'))).toMatchObject({
+    expect(
+      parseMountFailure(mountError('host is down', '//files/team', 'addr=files,username=web')),
+    ).toMatchObject({
       outcome: 'wrong-version',
       cause: expect.stringMatching(/^files .*try vers=1\.0/),
     })
@@ -61,9 +63,9 @@ describe('why a mount failed', () => {
     expect(parseMountFailure(mountError('permission denied', '//files/Shared Documents', data))?.cause).toBe(
       'files rejected the credentials or denied access to Shared Documents',
     )
-    expect(parseMountFailure(mountError('no such file or directory', ':/srv/my data', 'addr=fd00::5'))?.cause).toBe(
-      'fd00::5 has no export or folder /srv/my data',
-    )
+    expect(
+      parseMountFailure(mountError('no such file or directory', ':/srv/my data', 'addr=fd00::5'))?.cause,
+    ).toBe('fd00::5 has no export or folder /srv/my data')
   })
 
   it('names a server that DNS cannot resolve', () => {

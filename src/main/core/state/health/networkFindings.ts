@@ -5,7 +5,10 @@ import type { BrokenRoute } from '../../../../shared/model/networkTest.ts'
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
 import type { ClusterState } from '../clusterState.ts'
 
-type NetworkFinding = Pick<HealthReason, 'kind' | 'text' | 'because' | 'evidence' | 'remedy' | 'action' | 'link'>
+type NetworkFinding = Pick<
+  HealthReason,
+  'kind' | 'text' | 'because' | 'evidence' | 'remedy' | 'action' | 'link'
+>
 
 const MAX_NAMES = 3
 
@@ -16,8 +19,11 @@ export function networkFindings({
   tasks,
 }: Pick<ClusterState, 'brokenRoutes' | 'nodes' | 'services' | 'tasks'>): NetworkFinding[] {
   // Packet loss is expected if a node is down.
-  const routes = brokenRoutes.filter(({ from, to }) => [from, to].every((id) => nodes.get(id)?.state === 'ready'))
-  const count = (key: (route: BrokenRoute) => string) => Map.groupBy(routes, (route) => `${route.label} ${key(route)}`)
+  const routes = brokenRoutes.filter(({ from, to }) =>
+    [from, to].every((id) => nodes.get(id)?.state === 'ready'),
+  )
+  const count = (key: (route: BrokenRoute) => string) =>
+    Map.groupBy(routes, (route) => `${route.label} ${key(route)}`)
   const [into, outOf] = [count(({ to }) => to), count(({ from }) => from)]
   const groups = Map.groupBy(routes, (route) => {
     const inbound = into.get(`${route.label} ${route.to}`)?.length ?? 0
@@ -36,7 +42,10 @@ export function networkFindings({
     const portLabel = `${proto.toUpperCase()} ${port}`
     const affected = [
       ...new Set(
-        findUnreachableServices(group, services.values(), tasks.values()).flatMap(({ from, to }) => [from, ...to]),
+        findUnreachableServices(group, services.values(), tasks.values()).flatMap(({ from, to }) => [
+          from,
+          ...to,
+        ]),
       ),
     ]
     const shown = affected.slice(0, MAX_NAMES).join(', ')

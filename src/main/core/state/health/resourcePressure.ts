@@ -60,7 +60,10 @@ function describeDiskUsage(categories: NodeDisk['parts']): string {
   return labels.length === 0 ? '' : `: ${labels.join(', ')}`
 }
 
-const descriptions: Record<Exclude<ResourcePressure['kind'], 'lost' | 'noMesh'>, (name: string, pressure: ResourcePressure) => Description> = {
+const descriptions: Record<
+  Exclude<ResourcePressure['kind'], 'lost' | 'noMesh'>,
+  (name: string, pressure: ResourcePressure) => Description
+> = {
   diskFull: (name, { id, amount, left, disk }) => ({
     text: `${name} has ${formatPreciseBytes(left)} of disk left${disk?.fullInMs ? `, full in about ${formatDuration(disk.fullInMs)}` : ''}`,
     because: `${amount}% of the disk with Docker’s data is used${disk === undefined ? '' : describeDiskUsage(disk.parts)}`,

@@ -80,7 +80,8 @@ export function updateExits(
   const all = [...known.list, ...fresh]
   const [alone, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
-    const isAlone = currentTasks === undefined ? known.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
+    const isAlone =
+      currentTasks === undefined ? known.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
     ;(isAlone ? alone : stopped).add(exit.taskId)
   }
   const isSame =

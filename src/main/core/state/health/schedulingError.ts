@@ -12,7 +12,10 @@ interface Obstacle {
 }
 
 /** @param error as in `no suitable node (scheduling constraints not satisfied on 3 nodes; 1 node not available for new tasks)` */
-export function describeSchedulingError(error: string, service: Pick<Service, 'constraints' | 'ports'>): string {
+export function describeSchedulingError(
+  error: string,
+  service: Pick<Service, 'constraints' | 'ports'>,
+): string {
   const inside = /no suitable node \((.*)\)/s.exec(error)?.[1]
   if (inside === undefined) return 'No node can take the task'
   const obstacles = inside.split(/;\s*/).map((part) => parseObstacle(part.trim(), service))

@@ -52,7 +52,11 @@ function describePause(service: Service, cause: Reason | null): Reason {
 }
 
 /** As in `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
-function describeCrashLoop({ crashLoop, restart }: Service, tasks: readonly Task[], now: number): Reason | null {
+function describeCrashLoop(
+  { crashLoop, restart }: Service,
+  tasks: readonly Task[],
+  now: number,
+): Reason | null {
   if (crashLoop === null) return null
   const { restarts, atLeast, since } = crashLoop
   const frequency = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${formatDuration(now - Date.parse(since))}`
@@ -106,7 +110,10 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
  * Failed tasks, newest first, of slots in which no task is running or has completed since. With the restart
  * condition `any`, a completed task also counts as failed.
  */
-export function findUnresolvedFailures(tasks: readonly Task[], restart: Service['restart'] = 'on-failure'): Task[] {
+export function findUnresolvedFailures(
+  tasks: readonly Task[],
+  restart: Service['restart'] = 'on-failure',
+): Task[] {
   const running = new Set(tasks.filter((task) => task.phase === 'running').map(getSlotKey))
   const ended = new Map<string, string>()
   for (const task of tasks) {

@@ -35,7 +35,8 @@ export const attachedServices = (
   engine: Engine,
   network: { readonly id: string; readonly name: string },
   signal: AbortSignal,
-): Promise<NetworkDetails['services']> => collectFromServices(engine, (raw) => attachedService(network, raw), signal)
+): Promise<NetworkDetails['services']> =>
+  collectFromServices(engine, (raw) => attachedService(network, raw), signal)
 
 /** GET /networks/{id}, GET /services, and GET /networks/{id} on each node. Errors: `engine.notFound`. */
 export async function readNetworkDetails(

@@ -13,7 +13,12 @@ export async function listNodes(
   repeated?: ResponseComparer,
 ): Promise<SwarmNode[]> {
   const nodes: SwarmNode[] = []
-  for await (const items of await requestItems(engine, { path: '/nodes', about: 'the nodes' }, signal, repeated))
+  for await (const items of await requestItems(
+    engine,
+    { path: '/nodes', about: 'the nodes' },
+    signal,
+    repeated,
+  ))
     nodes.push(...items.map(normalizeNode))
   return nodes.sort((a, b) => a.role.localeCompare(b.role) || byName(a.hostname, b.hostname))
 }

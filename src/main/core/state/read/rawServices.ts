@@ -23,7 +23,12 @@ export const streamRawServices = (
   signal: AbortSignal,
   repeated?: ResponseComparer,
 ): Promise<AsyncIterable<readonly unknown[]>> =>
-  requestItems(engine, { path: '/services', query: { status: true }, about: 'the services' }, signal, repeated)
+  requestItems(
+    engine,
+    { path: '/services', query: { status: true }, about: 'the services' },
+    signal,
+    repeated,
+  )
 
 /** Applies `read` to each service as it arrives, so that thousands of services need not be held at once. */
 export async function collectFromServices<Found>(
@@ -32,6 +37,7 @@ export async function collectFromServices<Found>(
   signal: AbortSignal,
 ): Promise<Found[]> {
   const found: Found[][] = []
-  for await (const batch of await streamRawServices(engine, signal)) found.push(batch.flatMap((raw) => read(raw)))
+  for await (const batch of await streamRawServices(engine, signal))
+    found.push(batch.flatMap((raw) => read(raw)))
   return found.flat()
 }

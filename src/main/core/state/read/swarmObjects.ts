@@ -15,7 +15,10 @@ async function readUses(
   kind: ObjectKind,
   signal: AbortSignal,
 ): Promise<(id: string) => Pick<SwarmObject, 'users' | 'rollbacks'>> {
-  const uses = Map.groupBy(await collectFromServices(engine, (raw) => objectUses(kind, raw), signal), ({ id }) => id)
+  const uses = Map.groupBy(
+    await collectFromServices(engine, (raw) => objectUses(kind, raw), signal),
+    ({ id }) => id,
+  )
   return (id) => {
     const all = uses.get(id) ?? []
     const users = all

@@ -33,7 +33,11 @@ export async function listServiceTasks(
 export async function listNodeTasks(engine: Engine, reference: string, signal: AbortSignal): Promise<Task[]> {
   const node = await getNode(engine, reference, signal)
   const [rawTasks, all] = await Promise.all([
-    requestJson(engine, { path: '/tasks', query: { filters: { node: [node.id] } }, about: 'the tasks' }, signal),
+    requestJson(
+      engine,
+      { path: '/tasks', query: { filters: { node: [node.id] } }, about: 'the tasks' },
+      signal,
+    ),
     collectFromServices(engine, normalizeService, signal),
   ])
   const services = new Map(all.map((service) => [service.id, service]))

@@ -19,7 +19,9 @@ export async function readUnlistedNetworks<T>(
       const path = `/networks/${encodeURIComponent(id)}`
       try {
         return [
-          read(await requestJson(engine, { path, query: { scope: 'swarm' }, about: `network ${id}` }, signal)),
+          read(
+            await requestJson(engine, { path, query: { scope: 'swarm' }, about: `network ${id}` }, signal),
+          ),
         ]
       } catch (error) {
         if (signal.aborted) throw error

@@ -15,8 +15,9 @@ const eventRecord = z.object({
 
 const eventType = oneOf(['service', 'node', 'secret', 'config', 'network', 'other'], 'other')
 
-const idOf = (...fields: readonly [timeNano: number, type: string, action: string, actorId: string]): string =>
-  fields.join('-')
+const idOf = (
+  ...fields: readonly [timeNano: number, type: string, action: string, actorId: string]
+): string => fields.join('-')
 
 /** The id that the event for an object change would have. @param time the object's nanosecond timestamp */
 export function eventId(time: string, type: string, action: string, actorId: string): string {

@@ -26,7 +26,10 @@ const portRecord = z.object({
   PublishMode: oneOf(['ingress', 'host'], 'ingress'),
 })
 const attachments = list(z.object({ Target: text, Aliases: list(z.string()) }))
-const replicatedJob = z.object({ MaxConcurrent: numberOrZero.nullish(), TotalCompletions: numberOrZero.nullish() })
+const replicatedJob = z.object({
+  MaxConcurrent: numberOrZero.nullish(),
+  TotalCompletions: numberOrZero.nullish(),
+})
 
 /** Durations are in nanoseconds. 0 means the image's value, or else Docker's default. */
 const healthCheck = z.object({
@@ -83,7 +86,9 @@ const serviceRecord = z.object({
   PreviousSpec: z.object({}).nullish(),
   Endpoint: z.object({ Ports: list(portRecord) }).nullish(),
   UpdateStatus: z.object({ State: text, Message: text, StartedAt: time, CompletedAt: time }).nullish(),
-  ServiceStatus: z.object({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero, CompletedTasks: numberOrZero }).nullish(),
+  ServiceStatus: z
+    .object({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero, CompletedTasks: numberOrZero })
+    .nullish(),
   JobStatus: z.object({ LastExecution: time }).nullish(),
 })
 type ServiceRecord = z.output<typeof serviceRecord>
@@ -92,7 +97,9 @@ const serviceRequirementsRecord = z.object({ Spec: z.object({ TaskTemplate: requ
 const fingerprintRecord = z.object({
   ID: z.string().min(1),
   Version: version,
-  ServiceStatus: z.object({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero, CompletedTasks: numberOrZero }).nullish(),
+  ServiceStatus: z
+    .object({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero, CompletedTasks: numberOrZero })
+    .nullish(),
 })
 
 /** Detects changes from the version and task counts, without parsing the whole service. */

@@ -71,7 +71,11 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
     nodeId,
     state: currentState,
     desiredState: record.DesiredState,
-    phase: taskPhaseOf(currentState, record.DesiredState, nodeId !== null && names.isNodeDown?.(nodeId) === true),
+    phase: taskPhaseOf(
+      currentState,
+      record.DesiredState,
+      nodeId !== null && names.isNodeDown?.(nodeId) === true,
+    ),
     message: status?.Message ?? '',
     error: error === '' ? null : withoutMountPasswords(error),
     exitCode: ended && containerId !== null ? (container?.ExitCode ?? 0) : null,

@@ -83,7 +83,8 @@ export const deno: Detect = async (folder, overrides) => {
     paths.has(name),
   )
   const installs = manifestFiles.length > 0 && !version.startsWith('1.')
-  const installsBeforeCopy = installs && !needsAllFiles && manifestFiles.every((name) => /^[\w.-]+$/.test(name))
+  const installsBeforeCopy =
+    installs && !needsAllFiles && manifestFiles.every((name) => /^[\w.-]+$/.test(name))
   const buildSteps = [
     'WORKDIR /app',
     installsBeforeCopy ? `COPY ${manifestFiles.join(' ')} ./` : 'COPY . .',
@@ -118,7 +119,10 @@ export const deno: Detect = async (folder, overrides) => {
     .map((word) => word.replace(/^\.\//, ''))
     .find((word) => /^\w[\w./-]*\.[jt]sx?$/.test(word) && paths.has(word))
   const port =
-    overrides.port ?? findListenPort(command.replace(/--port[ =]/, 'port=')) ?? findListenPort(await read(main ?? '')) ?? 8000
+    overrides.port ??
+    findListenPort(command.replace(/--port[ =]/, 'port=')) ??
+    findListenPort(await read(main ?? '')) ??
+    8000
   return {
     ...common,
     port,

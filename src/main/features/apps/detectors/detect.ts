@@ -19,7 +19,9 @@ export interface Workspace extends AppFolder {
 
 /** @param prefix the subfolder, with a trailing `/` */
 export const subfolderOf = ({ paths, read }: AppFolder, prefix: string): AppFolder => ({
-  paths: new Set([...paths].filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length))),
+  paths: new Set(
+    [...paths].filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length)),
+  ),
   read: (path) => read(`${prefix}${path}`),
 })
 
@@ -105,7 +107,10 @@ export const aptInstall = (packages: readonly string[]): string =>
  * If no known version matches, returns the version written in the range.
  * @param known newest first; the first one is the default for an empty range
  */
-export function findNewestVersion(range: string | null | undefined, known: readonly [string, ...string[]]): string {
+export function findNewestVersion(
+  range: string | null | undefined,
+  known: readonly [string, ...string[]],
+): string {
   const depth = known[0].split('.').length
   const alternatives = (range ?? '').split('|').filter((part) => /\d/.test(part))
   if (alternatives.length === 0) return known[0]

@@ -3,7 +3,15 @@ import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { tryParseJsonc } from '../../../core/platform/tryParseJson.ts'
-import { aptInstall, lines, outsideFolderError, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
+import {
+  aptInstall,
+  lines,
+  outsideFolderError,
+  run,
+  cmdInstruction,
+  type AppFolder,
+  type Detect,
+} from './detect.ts'
 import { addNodeRuntime } from './nodejs.ts'
 import { nginxStage } from './staticSite.ts'
 
@@ -21,7 +29,9 @@ export const dotnet: Detect = async (folder, overrides) => {
   const { paths } = folder
   const isAtTop = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
   // A project nested inside an app in another language is probably a client library or a sample.
-  const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))
+  const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) =>
+    paths.has(file),
+  )
   if (!isAtTop && hasOtherLanguage && overrides.type === undefined) return null
   const projects = await readProjects(folder)
   const apps = findRunnableProjects(projects)

@@ -22,7 +22,10 @@ export const go: Detect = async (folder, overrides) => {
   const declaredVersion = /^go (\d+\.\d+)/m.exec(module ?? workspace ?? '')?.[1]
   // Since Go 1.21, newer toolchains preserve the behavior of the version declared in go.mod.
   const version =
-    overrides.version ?? (declaredVersion === undefined || findNewestVersion(`>=${declaredVersion}`, ['1.20']) === '1.20' ? latest : declaredVersion)
+    overrides.version ??
+    (declaredVersion === undefined || findNewestVersion(`>=${declaredVersion}`, ['1.20']) === '1.20'
+      ? latest
+      : declaredVersion)
   const mainPackage = await findMainPackage(folder)
   if (mainPackage === null) return null
   const needsCgo = cgoPackages.test(module ?? '')

@@ -7,7 +7,8 @@ const releases = ['25', '21', '17', '11', '8'] as const
 export const java: Detect = async (folder, overrides) => {
   const tool = (await detectMaven(folder)) ?? (await detectGradle(folder))
   if (tool === null) return null
-  const version = overrides.version ?? releases.findLast((each) => Number(each) >= tool.release) ?? releases[0]
+  const version =
+    overrides.version ?? releases.findLast((each) => Number(each) >= tool.release) ?? releases[0]
   const build = overrides.build || tool.build
   const port = overrides.port ?? 8080
   const start = overrides.start || 'java -jar app.jar'

@@ -178,7 +178,8 @@ export const nodejs: Detect = async (folder, overrides) => {
   const fallback = server ?? { start: `${manager.name} start`, because: 'package.json' }
   const start = overrides.start || fallback.start
   const entry = /^node ([\w./-]+)$/.exec(start)?.[1]
-  const port = overrides.port ?? (entry === undefined ? undefined : findListenPort(await member.read(entry))) ?? 3000
+  const port =
+    overrides.port ?? (entry === undefined ? undefined : findListenPort(await member.read(entry))) ?? 3000
   return {
     ...common,
     takes: [...common.takes],
@@ -223,7 +224,10 @@ async function detectVersion(
   for (const { read } of folders)
     for (const from of ['.nvmrc', '.node-version']) {
       const version = /^\s*v?(\d+)/.exec((await read(from)) ?? '')?.[1]
-      if (version !== undefined && (engines === undefined || findNewestVersion(engines, [version]) === version))
+      if (
+        version !== undefined &&
+        (engines === undefined || findNewestVersion(engines, [version]) === version)
+      )
         return { version, from }
     }
   return { version: findNewestVersion(engines, releases), from: '' }
@@ -426,7 +430,8 @@ async function findOutputFolder(
 
 function findAngularOutputFolder(text: string | null): string {
   const name = /"projects"\s*:\s*\{\s*"([\w@/.-]+)"/.exec(text ?? '')?.[1] ?? 'app'
-  const [, plain, outputOptions = ''] = /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
+  const [, plain, outputOptions = ''] =
+    /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
   const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(outputOptions)?.[1] ?? `dist/${name}`
   const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(outputOptions)?.[1] ?? 'browser'
   // The application builder writes browser and server output to separate subfolders. Match the "builder" key,

@@ -65,7 +65,8 @@ export const php: Detect = async ({ paths, read }, overrides) => {
         ...(text === null ? [] : ['git', 'unzip']),
         ...uniqueExtensions.flatMap((name) => extensions[name] ?? []),
       ]),
-      uniqueExtensions.includes('gd') && 'RUN docker-php-ext-configure gd --with-freetype --with-jpeg --with-webp',
+      uniqueExtensions.includes('gd') &&
+        'RUN docker-php-ext-configure gd --with-freetype --with-jpeg --with-webp',
       `RUN docker-php-ext-install ${uniqueExtensions.join(' ')}`,
       pecl.length > 0 && `RUN pecl install ${pecl.join(' ')} && docker-php-ext-enable ${pecl.join(' ')}`,
       'RUN a2enmod rewrite',

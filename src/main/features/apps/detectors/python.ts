@@ -1,5 +1,14 @@
 // Detects Python apps, their package manager and their server.
-import { aptInstall, lines, findNewestVersion, findListenPort, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
+import {
+  aptInstall,
+  lines,
+  findNewestVersion,
+  findListenPort,
+  run,
+  cmdInstruction,
+  type AppFolder,
+  type Detect,
+} from './detect.ts'
 
 const releases = ['3.13', '3.12', '3.11', '3.10', '3.9'] as const
 
@@ -30,7 +39,9 @@ export const python: Detect = async (folder, overrides) => {
     return null
   // uv accepts only the exact pinned version.
   const release = paths.has('uv.lock') ? /\d+(?:\.\d+)+/ : /\d+\.\d+/
-  const pinnedVersion = release.exec((await read('.python-version')) ?? (await read('runtime.txt')) ?? '')?.[0]
+  const pinnedVersion = release.exec(
+    (await read('.python-version')) ?? (await read('runtime.txt')) ?? '',
+  )?.[0]
   const range = /^(?:requires-python|python|python_version)\s*=\s*"([^"]+)"/m.exec(
     `${project ?? ''}\n${pipfile ?? ''}`,
   )?.[1]
@@ -50,7 +61,9 @@ export const python: Detect = async (folder, overrides) => {
   const build = overrides.build ?? app.build
   const start = overrides.start || app.start
   const port =
-    overrides.port ?? (start.startsWith('python ') ? findListenPort(await read(start.slice(7))) : undefined) ?? 8000
+    overrides.port ??
+    (start.startsWith('python ') ? findListenPort(await read(start.slice(7))) : undefined) ??
+    8000
   const isStale =
     requirements !== null && pipfile !== null && !isLockCurrent(pipfile, (await read('Pipfile.lock')) ?? '')
   const isMissing = app.server !== '' && !new RegExp(String.raw`\b${app.server}\b`).test(dependencies)
@@ -165,9 +178,14 @@ interface Server {
   readonly because: string
 }
 
-async function detectServer(folder: AppFolder, dependencies: string, main: string | undefined): Promise<Server> {
+async function detectServer(
+  folder: AppFolder,
+  dependencies: string,
+  main: string | undefined,
+): Promise<Server> {
   const { paths, read } = folder
-  const has = (name: string): boolean => new RegExp(String.raw`(?:^|[^\w-])${name}(?![\w-])`, 'm').test(dependencies)
+  const has = (name: string): boolean =>
+    new RegExp(String.raw`(?:^|[^\w-])${name}(?![\w-])`, 'm').test(dependencies)
   const gunicorn = (app: string): string => `gunicorn --bind 0.0.0.0:$PORT ${app}`
   if (paths.has('manage.py')) {
     const manage = (await read('manage.py')) ?? ''
@@ -238,7 +256,8 @@ async function findAppObject(folder: AppFolder, framework: string): Promise<stri
   return undefined
 }
 
-const isAppSource = (path: string): boolean => !/(?:^|\/)(?:tests?|docs?|examples?)\/|(?:^|\/)test_/.test(path)
+const isAppSource = (path: string): boolean =>
+  !/(?:^|\/)(?:tests?|docs?|examples?)\/|(?:^|\/)test_/.test(path)
 
 const moduleOf = (path: string): string =>
   path

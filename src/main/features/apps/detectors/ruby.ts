@@ -1,5 +1,14 @@
 // Detects Ruby apps with a Gemfile: Rails, Sinatra and other Rack apps.
-import { aptInstall, lines, findNewestVersion, readPinnedVersion, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
+import {
+  aptInstall,
+  lines,
+  findNewestVersion,
+  readPinnedVersion,
+  run,
+  cmdInstruction,
+  type AppFolder,
+  type Detect,
+} from './detect.ts'
 import { addNodeRuntime, installNodePackages } from './nodejs.ts'
 
 const releases = ['3.4', '3.3', '3.2', '3.1'] as const

@@ -57,7 +57,10 @@ export const rust: Detect = async (folder, overrides) => {
   const isUnstable = channel === 'nightly' || channel === 'beta'
   // `rust-version` is ignored because it is only the minimum supported version.
   const version =
-    overrides.version ?? (isUnstable ? undefined : channel) ?? (await readPinnedVersion(folder, 'rust')) ?? '1'
+    overrides.version ??
+    (isUnstable ? undefined : channel) ??
+    (await readPinnedVersion(folder, 'rust')) ??
+    '1'
   const locked = paths.has('Cargo.lock') ? ' --locked' : ''
   const build =
     overrides.build || `cargo install${locked} --path ${program.folder} --bin ${program.name} --root /out`

@@ -11,13 +11,23 @@ import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts
 import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 import { resolveAppResources } from '../resolveAppResources.ts'
-import { environmentOf, inheritEnvironment, describeSharedResources, getSharedResources } from './inheritance.ts'
+import {
+  environmentOf,
+  inheritEnvironment,
+  describeSharedResources,
+  getSharedResources,
+} from './inheritance.ts'
 import { readParentApp } from './createPreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 
 /** Throws `engine.notFound`, or `input.invalid` at `secrets` or `networks` if one does not exist. */
-async function validateSettings(engine: Engine, action: ChangePreviews, tools: ActionTools, signal: AbortSignal) {
+async function validateSettings(
+  engine: Engine,
+  action: ChangePreviews,
+  tools: ActionTools,
+  signal: AbortSignal,
+) {
   const { app, secrets, networks } = action
   const found = await readParentApp(engine, app, signal)
   const state = await tools.clusterState(signal)
@@ -52,7 +62,11 @@ export async function previewChangePreviews(
             'Anyone who can push a branch can run code on your nodes. Pull requests from forks are never built automatically.',
           )
         : consequence('idle', 'Previews are only created manually.'),
-      ...describeSharedResources(app, getSharedResources(appEnvironment, environment, record.buildSecrets), environment),
+      ...describeSharedResources(
+        app,
+        getSharedResources(appEnvironment, environment, record.buildSecrets),
+        environment,
+      ),
       ...(running === 0
         ? []
         : [

@@ -25,7 +25,13 @@ import { noAddress } from '../../../core/proxy/proxy.ts'
 import { deployApp } from '../deployApp.ts'
 import { resolveAppResources } from '../resolveAppResources.ts'
 import type { AppTools } from '../tools.ts'
-import { environmentOf, inheritEnvironment, describeSharedResources, getSharedResources, type Environment } from './inheritance.ts'
+import {
+  environmentOf,
+  inheritEnvironment,
+  describeSharedResources,
+  getSharedResources,
+  type Environment,
+} from './inheritance.ts'
 
 type CreatePreviewAction = ActionOf<'app.preview'>
 
@@ -180,7 +186,11 @@ export async function previewCreatePreview(
             ? ''
             : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` It asks for the password of ${address.user}.`}`,
       ),
-      ...describeSharedResources(action.app, plan.shares, exists ? { ...environment, volumes: [] } : environment),
+      ...describeSharedResources(
+        action.app,
+        plan.shares,
+        exists ? { ...environment, volumes: [] } : environment,
+      ),
       consequence(
         'ok',
         `${mark.isFork ? 'It' : 'It deploys new commits and'} is removed when ${removalTrigger}.`,

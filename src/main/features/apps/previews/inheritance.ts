@@ -83,7 +83,10 @@ export function inheritEnvironment(
   return {
     env: Object.fromEntries([
       ...Object.entries(app.env).filter(([variable]) => shared.has(variable)),
-      ...Object.entries(settings.env).map(([variable, value]): [string, string] => [variable, fillPlaceholders(value)]),
+      ...Object.entries(settings.env).map(([variable, value]): [string, string] => [
+        variable,
+        fillPlaceholders(value),
+      ]),
     ]),
     data: [],
     secrets: isFork ? [] : settings.secrets,
@@ -116,7 +119,11 @@ export function inheritedLabels(
 }
 
 /** @param buildSecrets names of the parent app's build secrets that the preview uses */
-export function getSharedResources(app: Environment, preview: Environment, buildSecrets: string[]): PreviewShares {
+export function getSharedResources(
+  app: Environment,
+  preview: Environment,
+  buildSecrets: string[],
+): PreviewShares {
   const intersection = (ours: readonly string[], theirs: readonly string[]) =>
     ours.filter((each) => theirs.includes(each))
   const difference = (ours: readonly string[], theirs: readonly string[]) =>
@@ -143,19 +150,30 @@ export function getSharedResources(app: Environment, preview: Environment, build
 }
 
 /** Lists are never truncated, so that nothing is shared without the user seeing it. */
-export function describeSharedResources(app: string, shares: PreviewShares, preview: Environment): Consequence[] {
+export function describeSharedResources(
+  app: string,
+  shares: PreviewShares,
+  preview: Environment,
+): Consequence[] {
   const listAll = (names: readonly string[]): string => formatList(names, Infinity)
   const named = (kind: string, names: readonly string[]): string[] =>
     names.length === 0 ? [] : [`the ${kind}${names.length === 1 ? '' : 's'} ${listAll(names)}`]
-  const toConsequences = (tone: Consequence['tone'], prefix: string, phrases: readonly string[], detail = '') =>
-    phrases.length === 0 ? [] : [consequence(tone, `${prefix} ${phrases.join('; ')}.`, detail)]
+  const toConsequences = (
+    tone: Consequence['tone'],
+    prefix: string,
+    phrases: readonly string[],
+    detail = '',
+  ) => (phrases.length === 0 ? [] : [consequence(tone, `${prefix} ${phrases.join('; ')}.`, detail)])
   const { lacks, dataVariables: data } = shares
   const plain = shares.variables.filter((name) => !data.includes(name))
   const accessGrants = [...named('secret', shares.secrets), ...named('network', shares.networks)]
   const shared = [
     ...toConsequences('warn', 'Shares', named('variable', data), `A preview can change the data of ${app}.`),
     ...toConsequences('warn', 'Shares', accessGrants, `With these, a preview has the same access as ${app}.`),
-    ...toConsequences('ok', 'Shares', [...named('variable', plain), ...named('build secret', shares.buildSecrets)]),
+    ...toConsequences('ok', 'Shares', [
+      ...named('variable', plain),
+      ...named('build secret', shares.buildSecrets),
+    ]),
   ]
   return [
     ...(shared.length === 0
@@ -167,7 +185,11 @@ export function describeSharedResources(app: string, shares: PreviewShares, prev
           ),
         ]
       : shared),
-    ...toConsequences('ok', 'Has its own value for', shares.ownVariables.length === 0 ? [] : [listAll(shares.ownVariables)]),
+    ...toConsequences(
+      'ok',
+      'Has its own value for',
+      shares.ownVariables.length === 0 ? [] : [listAll(shares.ownVariables)],
+    ),
     ...toConsequences(
       'idle',
       'Does not get',

@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Action } from '../../../../shared/actions/index.ts'
-import { dismissedLabel, toPreviewMarkLabel, previewSettingsLabel } from '../../../../shared/apps/appPreviews.ts'
+import {
+  dismissedLabel,
+  toPreviewMarkLabel,
+  previewSettingsLabel,
+} from '../../../../shared/apps/appPreviews.ts'
 import { toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
 import type { AppBuild } from '../../../../shared/model/app.ts'
 import {

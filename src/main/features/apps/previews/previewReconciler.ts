@@ -94,7 +94,12 @@ export class PreviewReconciler {
   }
 
   /** @param isPushed whether a webhook reported a change */
-  async reconcile(cluster: PreviewCluster, app: string, isPushed: boolean, signal: AbortSignal): Promise<void> {
+  async reconcile(
+    cluster: PreviewCluster,
+    app: string,
+    isPushed: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
     const key = `${cluster.id} ${app}`
     if (isPushed) this.#pushed.add(key)
     if (cluster.isChanging(app)) return
@@ -121,9 +126,14 @@ export class PreviewReconciler {
     const branches = await tryOrReport(repositories.branches(source.url, signal))
     const needsPullRequests = settings.pullRequests || previews.some(({ mark }) => mark.pullRequest !== null)
     const open =
-      branches && needsPullRequests ? await tryOrReport(repositories.pullRequests(source.url, maxAgeMs, signal)) : null
+      branches && needsPullRequests
+        ? await tryOrReport(repositories.pullRequests(source.url, maxAgeMs, signal))
+        : null
 
-    const getRemovalReason = async ({ mark: { branch, pullRequest, isFork }, url }: Preview): Promise<string | null> => {
+    const getRemovalReason = async ({
+      mark: { branch, pullRequest, isFork },
+      url,
+    }: Preview): Promise<string | null> => {
       // A repository without any branch is being moved or restored.
       if (branches === null || branches.commits.size === 0) return null
       const isListed = isFork || branches.commits.has(branch)
@@ -142,7 +152,8 @@ export class PreviewReconciler {
 
     const { missing: before } = this.report(cluster.id, app)
     const isKnown = branches !== null && (open !== null || !settings.pullRequests)
-    const wanted = branches && getDesiredPreviews(service, source, branches, settings.pullRequests ? (open ?? []) : [])
+    const wanted =
+      branches && getDesiredPreviews(service, source, branches, settings.pullRequests ? (open ?? []) : [])
     const missing = wanted === null ? before : await this.#createMissing(cluster, service, wanted)
     // When a branch is deleted, also delete the build history of a preview that never started.
     for (const { name, branch } of before)
@@ -184,7 +195,8 @@ export class PreviewReconciler {
       if (isDismissed(app.labels, mark.branch, commit))
         note('removed', 'The next commit recreates the preview')
       else if (failure !== null) note('failed', failure)
-      else if (previews.length >= maxPreviews) note('waiting', `The limit of ${pluralize(maxPreviews, 'preview')} is reached`)
+      else if (previews.length >= maxPreviews)
+        note('waiting', `The limit of ${pluralize(maxPreviews, 'preview')} is reached`)
       else if (isBuilding) note('waiting', 'Waiting for another preview to finish building')
       else {
         const origin = pullRequest === null ? { branch: mark.branch } : { pullRequest }
@@ -207,7 +219,9 @@ export class PreviewReconciler {
     if (refused?.commit === commit && Date.now() - refused.at < RETRY_DELAY_MS) return refused.why
     const builds = this.#store.builds(connectionId, name)
     const build = builds.find((each) => commit.startsWith(each.commit))
-    return build === undefined || build.state === 'deployed' || shouldResumeDeploy(builds, commit) ? null : build.detail
+    return build === undefined || build.state === 'deployed' || shouldResumeDeploy(builds, commit)
+      ? null
+      : build.detail
   }
 }
 

@@ -101,7 +101,9 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
       const [app, preview] = await lab.app.handlers.apps.list(cluster(), lab.context)
       expect(preview?.url).toMatch(/^http:\/\/[\d.]+:\d+$/)
       expect(preview?.url).not.toBe(app?.url)
-      expect(await lab.app.handlers.previews.shares({ ...cluster(), app: search }, lab.context)).toMatchObject({
+      expect(
+        await lab.app.handlers.previews.shares({ ...cluster(), app: search }, lab.context),
+      ).toMatchObject({
         variables: ['THEME'],
         volumes: [],
         lacks: { variables: ['DATABASE_URL'] },

@@ -74,7 +74,9 @@ describe('a preview', () => {
 
   it('of a fork shares nothing and is only built manually, at the reviewed commit', async () => {
     const forkPreview = { kind: 'app.preview', app: 'shop_web', pullRequest: 218 } as const
-    expect(await previewTexts(forkPreview)).toContain('ok Shares no variable, secret or network with shop_web.')
+    expect(await previewTexts(forkPreview)).toContain(
+      'ok Shares no variable, secret or network with shop_web.',
+    )
     await expect(run({ ...forkPreview, automatic: true })).rejects.toThrow('only be built manually')
     await expect(run({ ...forkPreview, commit: '0000000' })).rejects.toThrow('has a newer commit')
   })

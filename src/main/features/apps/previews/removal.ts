@@ -31,7 +31,10 @@ export function findPreviewVolumes(
 }
 
 /** Records the removal on the parent app. Returns null if the preview would not be recreated automatically. */
-export function createDismissStep({ labels }: Service, { services }: Pick<ClusterState, 'services'>): Step | null {
+export function createDismissStep(
+  { labels }: Service,
+  { services }: Pick<ClusterState, 'services'>,
+): Step | null {
   const mark = readPreviewMark(labels)
   const app = [...services.values()].find(({ name }) => name === mark?.of)
   const commit = readDeployClaim(labels)?.commit ?? readAppRecord(labels)?.versions[0]?.commit

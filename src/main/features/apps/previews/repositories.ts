@@ -20,7 +20,8 @@ export function createRepositories(git: GitDeps): Repositories {
   const single = createResponseCache<PullRequest>()
   return {
     branches: (url, signal, only) => listBranches(url, git, signal, only),
-    pullRequests: (url, maxAgeMs, signal) => lists(url, maxAgeMs, () => listOpenPullRequests(url, git, signal)),
+    pullRequests: (url, maxAgeMs, signal) =>
+      lists(url, maxAgeMs, () => listOpenPullRequests(url, git, signal)),
     pullRequest: (url, number, maxAgeMs, signal) =>
       single(`${number} ${url}`, maxAgeMs, () => getPullRequest(url, number, git, signal)),
     inspect: (source, overrides, signal) => inspectSource(source, overrides, git, signal),

@@ -3,7 +3,12 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { relayService, findRegistryStore, storeService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import {
+  relayService,
+  findRegistryStore,
+  storeService,
+  swarmRegistry,
+} from '../../../../shared/apps/swarmRegistry.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
@@ -42,7 +47,9 @@ export async function readRegistryAuth(tools: Tools, signal: AbortSignal): Promi
   const state = await tools.clusterState(signal)
   const isConnected = ({ node }: TaskLocation): number => Number(node === state.info?.nodeId)
   const locations = [...findTaskLocations(storeService, state), ...findTaskLocations(relayService, state)]
-  for (const location of locations.toSorted((a, b) => isConnected(b) - isConnected(a)).slice(0, MAX_CONTAINERS_TRIED)) {
+  for (const location of locations
+    .toSorted((a, b) => isConnected(b) - isConnected(a))
+    .slice(0, MAX_CONTAINERS_TRIED)) {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
     const password = await execInTask(location, ['cat', passwordFile], tools, deadline).catch(() => null)
     if (password !== null)

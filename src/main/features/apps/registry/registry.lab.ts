@@ -31,7 +31,8 @@ tar -c . | docker import -c "CMD $4" - "$3"; rm -r "$root"`
 
 /** Builds the images locally, because the lab cannot pull from Docker Hub. */
 function installImages(node: number): void {
-  const make = (...args: string[]) => labScript('exec', `node${node}`, 'sh', '-c', makeImageScript, 'sh', ...args)
+  const make = (...args: string[]) =>
+    labScript('exec', `node${node}`, 'sh', '-c', makeImageScript, 'sh', ...args)
   make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
   make('nginx', 'nginx', relayImage, '["nginx"]')
 }
@@ -112,7 +113,9 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
     // A node gets no tasks until it is ready, and Swarm does not rebalance later.
-    await waitFor(() => expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'))
+    await waitFor(() =>
+      expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'),
+    )
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')
     await waitFor(() =>
       expect(dockerOn(4, 'exec', containerOf(4, 'shop'), 'cat', '/www/page.txt')).toBe('pushed'),

@@ -36,7 +36,9 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
   async preview(action, { tools, signal }) {
     const state = await tools.clusterState(signal)
     assertCanSetUp(action, state)
-    const apps = [...state.services.values()].filter(({ labels }) => readAppRecord(labels)?.registry === '').length
+    const apps = [...state.services.values()].filter(
+      ({ labels }) => readAppRecord(labels)?.registry === '',
+    ).length
     return {
       title: 'Set up a registry in this swarm?',
       intro: '',

@@ -52,7 +52,9 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
       const { id } = clusters.connection(connectionId)
       const last = webhooks
         .deliveries(id)
-        .find(({ repository }) => url === undefined || repository === '' || matchesRepository(url, repository))
+        .find(
+          ({ repository }) => url === undefined || repository === '' || matchesRepository(url, repository),
+        )
       return {
         isServed: deps.host === 'browser',
         isOn: secretOf(id) !== null,
@@ -116,12 +118,15 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
     if (body === null) {
       const reason = `The delivery is larger than ${MAX_BODY_MIB} MiB.`
       throw recordRejection(
-        new AppError('input.invalid', reason, { hint: 'Polling will still find the commits within a minute.' }),
+        new AppError('input.invalid', reason, {
+          hint: 'Polling will still find the commits within a minute.',
+        }),
         reason,
       )
     }
     const signature = verifySignature(headers, body, secret)
-    if (signature === 'missing') throw recordRejection(forbidden, `Not signed. Enter the secret in ${sender.server}.`)
+    if (signature === 'missing')
+      throw recordRejection(forbidden, `Not signed. Enter the secret in ${sender.server}.`)
     if (signature === 'wrong')
       throw recordRejection(forbidden, `Wrong signature. Enter the secret in ${sender.server} again.`)
     const repository = parseRepositoryName(body)
@@ -150,8 +155,10 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
     /** Time of the last delivery for the repository, or 0 if there was none. */
     pushedAt: (connectionId: string, url: string): number =>
       Date.parse(
-        webhooks.deliveries(connectionId).find(({ repository }) => repository !== '' && matchesRepository(url, repository))
-          ?.delivery.at ?? '',
+        webhooks
+          .deliveries(connectionId)
+          .find(({ repository }) => repository !== '' && matchesRepository(url, repository))?.delivery.at ??
+          '',
       ) || 0,
   }
 }

@@ -12,7 +12,10 @@ const small = () => Readable.from([Buffer.from('data')])
 async function open(options: Parameters<typeof startFakeBucket>[0] = {}) {
   const bucket = await startFakeBucket(options)
   onTestFinished(bucket.close)
-  return { bucket, place: createS3Storage(bucket.place, 'secret', { send: fetch, maxAttempts: 2, retryDelayMs: 0 }) }
+  return {
+    bucket,
+    place: createS3Storage(bucket.place, 'secret', { send: fetch, maxAttempts: 2, retryDelayMs: 0 }),
+  }
 }
 
 test.each([0, 8 * GIB, 300 * GIB, 2000 * GIB])('10,000 parts hold twice the expected %i bytes', (bytes) => {

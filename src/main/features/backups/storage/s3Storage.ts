@@ -115,7 +115,9 @@ export function createS3Storage(
         }
         if (upload === null) return
         const id = upload
-        const completed = await withRetries(signal, (s3) => s3.completeMultipartUpload(key, id, uploadedParts))
+        const completed = await withRetries(signal, (s3) =>
+          s3.completeMultipartUpload(key, id, uploadedParts),
+        )
         // Some servers send a success status before they know the result.
         if (typeof completed.etag !== 'string')
           throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)

@@ -79,7 +79,9 @@ find ${start} -type f -exec stat "$@" {} +`
           .join(' ')
         // Remove folders that no longer contain backups.
         const removeFolders = parents === '' ? '' : `\nrmdir ${parents} 2>/dev/null; exit 0`
-        await run(signal, (shell) => shell.runOrThrow(`${enter}\nrm -f ${files} || exit 1${removeFolders}`, { signal }))
+        await run(signal, (shell) =>
+          shell.runOrThrow(`${enter}\nrm -f ${files} || exit 1${removeFolders}`, { signal }),
+        )
       }
     },
   }

@@ -75,7 +75,9 @@ test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason f
   const place = await bucket()
   const send = () =>
     Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) }))
-  await expect(createS3Storage(place, 'secret', { send, maxAttempts: 1 }).list('', signal)).rejects.toMatchObject({
+  await expect(
+    createS3Storage(place, 'secret', { send, maxAttempts: 1 }).list('', signal),
+  ).rejects.toMatchObject({
     code: 'backup.destinationRefused',
     field: 'place.url',
     message: `${place.url} is not responding (${code}).`,

@@ -19,8 +19,7 @@ const ABANDONED_AFTER_MS = 24 * 3600_000
 
 export const getArchivePath = (folder: string, id: string): string => join(folder, `${id}${archiveSuffix}`)
 export const getManifestPath = (folder: string, id: string): string => join(folder, `${id}${manifestSuffix}`)
-export const manifestBytes = (data: Manifest): Uint8Array =>
-  Buffer.from(`${JSON.stringify(data, null, 2)}\n`)
+export const manifestBytes = (data: Manifest): Uint8Array => Buffer.from(`${JSON.stringify(data, null, 2)}\n`)
 
 /** The random suffix distinguishes backups made in the same second. */
 export function newId({ at, node }: Pick<Backup, 'at' | 'node'>): string {

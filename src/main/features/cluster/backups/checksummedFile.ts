@@ -35,7 +35,10 @@ export async function* readChunks(file: FileHandle, signal: AbortSignal): AsyncG
   }
 }
 
-export async function computeChecksum(bytes: Bytes, onChunk?: (chunk: Uint8Array) => Promise<void>): Promise<Checksum> {
+export async function computeChecksum(
+  bytes: Bytes,
+  onChunk?: (chunk: Uint8Array) => Promise<void>,
+): Promise<Checksum> {
   const hash = createHash('sha256')
   let total = 0
   for await (const chunk of bytes) {

@@ -86,7 +86,12 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
         for (const path of [manifestPath, archive]) await rename(`${path}${partialSuffix}`, path)
         return { ...metadata, path: archive }
       } catch (error) {
-        for (const path of [`${archive}${partialSuffix}`, archive, `${manifestPath}${partialSuffix}`, manifestPath])
+        for (const path of [
+          `${archive}${partialSuffix}`,
+          archive,
+          `${manifestPath}${partialSuffix}`,
+          manifestPath,
+        ])
           await rm(path, { force: true }).catch(() => {})
         throw toStoreError(error, 'The backup could not be written')
       }
@@ -99,7 +104,8 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
       })
       try {
         const found = await computeChecksum(readChunks(file, signal))
-        if (found.sha256 !== metadata.sha256 || found.bytes !== metadata.bytes) throw damagedError(metadata, found)
+        if (found.sha256 !== metadata.sha256 || found.bytes !== metadata.bytes)
+          throw damagedError(metadata, found)
         yield* readChunks(file, signal)
       } finally {
         await file.close()

@@ -137,7 +137,8 @@ it('restores with the saved key of the backup if none is entered', async () => {
 
 async function restoredWith(key: string, other?: string): Promise<void> {
   const elsewhere = () => (other === undefined ? [] : [{ name: other, engine: null }])
-  for await (const { detail } of saveRestoredKey(backup('b1'), key, { ...keys, otherConnections: elsewhere })) throw new Error(detail)
+  for await (const { detail } of saveRestoredKey(backup('b1'), key, { ...keys, otherConnections: elsewhere }))
+    throw new Error(detail)
 }
 
 it('keeps previous keys across restarts until all managers have the current one', async () => {

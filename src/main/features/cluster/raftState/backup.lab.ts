@@ -56,13 +56,16 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
       }
     })
   const expectWebResponds = async (): Promise<void> => {
-    const response = await fetch(`http://${lab.address('node1')}:8080/`, { signal: AbortSignal.timeout(3000) })
+    const response = await fetch(`http://${lab.address('node1')}:8080/`, {
+      signal: AbortSignal.timeout(3000),
+    })
     expect(response.ok).toBe(true)
   }
   const listBackups = (): Promise<Backup[]> => swarmdeck.app.handlers.swarm.backups({}, swarmdeck.context)
   const leftoversOn = async (node: string): Promise<string> =>
     (await lab.exec(node, 'sh', '-c', 'ls -d /var/lib/docker/swarmdeck* 2>/dev/null; :')).trim()
-  const waitForStopStep = (operation: Operation): Promise<Operation> => swarmdeck.until(operation, atStep(/^Stop Docker/))
+  const waitForStopStep = (operation: Operation): Promise<Operation> =>
+    swarmdeck.until(operation, atStep(/^Stop Docker/))
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3, managers: 3 })
@@ -293,7 +296,11 @@ describe.skipIf(!canStartLab)('a backup of the only manager, on the lab', () => 
       code: 'swarm.quorumAtRisk',
       hint: expect.stringContaining('accept that the swarm cannot be changed'),
     })
-    const preview = await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node1', consent: true })
+    const preview = await swarmdeck.preview(connection, {
+      kind: 'swarm.backup',
+      node: 'node1',
+      consent: true,
+    })
     expect(preview.consequences[0]).toMatchObject({ tone: 'bad' })
     const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node1', consent: true })
     expect(ended.state, formatOperation(ended)).toBe('converged')

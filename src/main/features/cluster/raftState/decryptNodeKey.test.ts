@@ -28,7 +28,9 @@ describe('the key file of a locked manager', () => {
 
   it('has the headers of an unencrypted file after decryption, including the Raft key', () => {
     const decrypted = decryptNodeKey(locked, unlockKey)
-    expect(decrypted).toMatch(/^-----BEGIN PRIVATE KEY-----\nkek-version: 0\nraft-dek: Ei[A-Za-z0-9+/=]+\n\nM/)
+    expect(decrypted).toMatch(
+      /^-----BEGIN PRIVATE KEY-----\nkek-version: 0\nraft-dek: Ei[A-Za-z0-9+/=]+\n\nM/,
+    )
     const dek = Buffer.from(/raft-dek: (.*)/.exec(decrypted)?.[1] ?? '', 'base64')
     expect(dek.length).toBe(34)
     expect(isLocked(decrypted)).toBe(false)

@@ -38,7 +38,11 @@ export function decryptNodeKey(text: string, unlockKey: string): string {
     if (raftKeyHeaders.includes(name)) plainHeaders.push([name, decryptRecord(value, secret)])
     else if (name === 'raft-dek-needs-rotation') plainHeaders.push([name, value])
   }
-  return writePem({ type: 'PRIVATE KEY', headers: new Map(sorted(plainHeaders)), body: der.toString('base64') })
+  return writePem({
+    type: 'PRIVATE KEY',
+    headers: new Map(sorted(plainHeaders)),
+    body: der.toString('base64'),
+  })
 }
 
 const wrongKeyError = (): AppError =>

@@ -125,18 +125,24 @@ describe('inspection results', () => {
     expect(serviceCommand(requireDockerService(parse('service openrc'), 'node1'), 'start')).toBe(
       'rc-service docker start',
     )
-    expect(serviceCommand(requireDockerService(parse('service sysv'), 'node1'), 'stop')).toBe('service docker stop')
+    expect(serviceCommand(requireDockerService(parse('service sysv'), 'node1'), 'stop')).toBe(
+      'service docker stop',
+    )
   })
 
   it('rejects a node with an unknown init system or missing tools', () => {
     expect(() => requireDockerService(parse(''), 'node1')).toThrow(
       'cannot determine how to stop and start Docker on node1',
     )
-    expect(() => requireDockerService(parse('service sysv\nmissing tar\nmissing gzip'), 'node1')).toThrow('tar, gzip')
+    expect(() => requireDockerService(parse('service sysv\nmissing tar\nmissing gzip'), 'node1')).toThrow(
+      'tar, gzip',
+    )
   })
 
   it('rejects a node without enough disk space', () => {
-    expect(() => assertFreeSpace(parse('free 1024'), 2_000_000, 'node1')).toThrow('1 MiB free, but 2 MiB is needed')
+    expect(() => assertFreeSpace(parse('free 1024'), 2_000_000, 'node1')).toThrow(
+      '1 MiB free, but 2 MiB is needed',
+    )
     expect(() => assertFreeSpace(parse('free 2048'), 2_000_000, 'node1')).not.toThrow()
     expect(() => assertFreeSpace(parse(''), 2_000_000, 'node1')).not.toThrow()
   })

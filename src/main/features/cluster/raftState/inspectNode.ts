@@ -28,7 +28,11 @@ export interface RaftMachine {
 }
 
 /** Runs as root. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
-export async function inspectRaftNode(shell: Shell, rootDir: string, signal: AbortSignal): Promise<RaftMachine> {
+export async function inspectRaftNode(
+  shell: Shell,
+  rootDir: string,
+  signal: AbortSignal,
+): Promise<RaftMachine> {
   return parseInspection(rootDir, await shell.runOrThrow(inspectScript(rootDir), { signal, asRoot: true }))
 }
 

@@ -3,7 +3,12 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { waitForExit, createFakeJobNode, blockingChange, type FakeJobNode } from '../../../../testing/cluster/jobFixture.ts'
+import {
+  waitForExit,
+  createFakeJobNode,
+  blockingChange,
+  type FakeJobNode,
+} from '../../../../testing/cluster/jobFixture.ts'
 import { changes } from './stateChanges.ts'
 
 describe('standalone containers', () => {

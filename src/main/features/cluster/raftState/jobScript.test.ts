@@ -15,7 +15,9 @@ import { cleanupScript } from './jobScript.ts'
 import { changes } from './stateChanges.ts'
 import { processFunctions } from './inspectScript.ts'
 
-const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`], { encoding: 'utf8' })
+const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`], {
+  encoding: 'utf8',
+})
 
 let machine: FakeJobNode
 afterEach(() => machine.close())

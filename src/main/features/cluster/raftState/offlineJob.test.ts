@@ -50,7 +50,10 @@ async function runToEnd<T>(steps: AsyncGenerator<StepProgress, T, undefined>): P
 }
 const startJob = async (offlineJob: OfflineJob): Promise<void> => runToEnd<void>(offlineJob.start(job, never))
 /** Aborts after the first progress update. */
-async function abortMidway(offlineJob: OfflineJob, until: 'changing' | 'started' | 'packed'): Promise<unknown> {
+async function abortMidway(
+  offlineJob: OfflineJob,
+  until: 'changing' | 'started' | 'packed',
+): Promise<unknown> {
   const stop = new AbortController()
   const following = offlineJob.waitForPhase(until, stop.signal)
   await following.next()
@@ -147,7 +150,9 @@ describe('a job that stops Docker', () => {
   it('reports that Docker must be started manually if it fails to start', async () => {
     const { down } = machine('changing', 'down the engine did not start')
     await startJob(down)
-    await expect(runToEnd(down.waitForPhase('started', never))).rejects.toMatchObject({ code: 'docker.notRunning' })
+    await expect(runToEnd(down.waitForPhase('started', never))).rejects.toMatchObject({
+      code: 'docker.notRunning',
+    })
     expect(down.pendingMessage).toBe('Docker on node2 is down and must be started manually')
     expect(await runToEnd(down.close(never))).toBe(false)
   })

@@ -95,7 +95,11 @@ export class OfflineJob {
     const workDir = this.#workDir
     if (workDir === null) return { kind: 'running', error: null }
     try {
-      const end = yield* followJob(workDir, until, { machine: this.machine, signal, timeoutMs: RECONNECT_TIMEOUT_MS })
+      const end = yield* followJob(workDir, until, {
+        machine: this.machine,
+        signal,
+        timeoutMs: RECONNECT_TIMEOUT_MS,
+      })
       if (end.kind === 'stalled') {
         // The node rolls back and starts Docker, as it does when the user stops the job.
         await this.#requestStop(workDir)
@@ -122,14 +126,16 @@ export class OfflineJob {
   async *waitForDocker(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
     const workDir = this.#workDir
     if (workDir === null || !this.#isPending) return { kind: 'running', error: null }
-    if (this.#stopRequested) yield* retryTransient((each) => workDir.stop(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
+    if (this.#stopRequested)
+      yield* retryTransient((each) => workDir.stop(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
     return yield* this.waitForPhase('started', signal)
   }
 
   /** Makes the change permanent. Returns `running` if the node has already rolled it back. */
   async *commit(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
     const workDir = this.#workDir
-    if (workDir !== null) yield* retryTransient((each) => workDir.commit(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
+    if (workDir !== null)
+      yield* retryTransient((each) => workDir.commit(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
     return yield* this.waitForPhase('started', signal)
   }
 

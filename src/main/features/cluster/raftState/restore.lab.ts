@@ -100,13 +100,18 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     const old = `${lab.address('node2')}:2377`
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(old)
     for (const role of ['manager', 'worker'] as const) {
-      const line = await swarmdeck.app.handlers.swarm.joinToken({ connectionId: fresh, role }, swarmdeck.context)
+      const line = await swarmdeck.app.handlers.swarm.joinToken(
+        { connectionId: fresh, role },
+        swarmdeck.context,
+      )
       expect(line.command).toContain(` ${newAddress}`)
     }
     expect(formatOperation(ended)).toContain(`sudo ip addr add ${lab.address('node2')}/32 dev`)
     expect(formatOperation(ended)).toContain(` ${newAddress}`)
     expect(await swarmFolders('node4')).toEqual(['swarm'])
-    expect(formatOperation(ended)).toContain('docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ')
+    expect(formatOperation(ended)).toContain(
+      'docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ',
+    )
   })
 
   it('gives working instructions for rejoining the old nodes', async () => {
@@ -211,7 +216,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   })
 
   it('refuses new managers until the old address is renewed through a worker', async () => {
-    const details = async () => swarmdeck.app.handlers.swarm.details({ connectionId: fresh }, swarmdeck.context)
+    const details = async () =>
+      swarmdeck.app.handlers.swarm.details({ connectionId: fresh }, swarmdeck.context)
     const old = `${lab.address('node2')}:2377`
     const newAddress = `${lab.address('node4')}:2377`
     expect((await details()).oldAddress).toMatchObject({ name: 'node4', told: old, now: newAddress })
@@ -233,7 +239,9 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     )
     const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
     expect(ended.state, formatOperation(ended)).toBe('converged')
-    expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(newAddress)
+    expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(
+      newAddress,
+    )
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.Spec.Role}}', node3)).toBe('worker')
     expect(await lab.exec('node3', 'iptables', '-t', 'nat', '-S', 'OUTPUT')).not.toContain('swarmdeck')
     expect((await details()).oldAddress).toBeNull()
@@ -252,7 +260,9 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
       code: 'input.invalid',
       field: 'key',
     })
-    await expect(swarmdeck.preview(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
+    await expect(
+      swarmdeck.preview(fresh, { kind: 'swarm.restore', backup: locked.id }),
+    ).rejects.toMatchObject({
       code: 'input.invalid',
     })
   })

@@ -34,7 +34,8 @@ describe('archive transfers', () => {
   const downloadAll = async (expected = archive): Promise<Buffer> => {
     const chunks: Uint8Array[] = []
     const counter = { done: 0, waiting: '' }
-    for await (const chunk of downloadArchive(workDir, 'archive', expected, { counter, ...limits })) chunks.push(chunk)
+    for await (const chunk of downloadArchive(workDir, 'archive', expected, { counter, ...limits }))
+      chunks.push(chunk)
     expect(counter.done).toBe(expected.bytes)
     return Buffer.concat(chunks)
   }
@@ -109,7 +110,9 @@ describe('archive transfers', () => {
 
   it('rejects an upload with the wrong checksum', async () => {
     const other = { ...archive, sha256: sha256.replace(/^./, (first) => (first === '0' ? '1' : '0')) }
-    await expect(collectMessages(uploadArchive(workDir, 'archive', other, read, limits))).rejects.toMatchObject({
+    await expect(
+      collectMessages(uploadArchive(workDir, 'archive', other, read, limits)),
+    ).rejects.toMatchObject({
       code: 'backup.damaged',
     })
   })
@@ -119,6 +122,8 @@ describe('archive transfers', () => {
       yield content.subarray(0, 10)
       throw new Error('the file changed')
     }
-    await expect(collectMessages(uploadArchive(workDir, 'archive', archive, damaged, limits))).rejects.toThrow('the file changed')
+    await expect(
+      collectMessages(uploadArchive(workDir, 'archive', archive, damaged, limits)),
+    ).rejects.toThrow('the file changed')
   })
 })

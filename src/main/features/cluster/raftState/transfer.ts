@@ -61,7 +61,8 @@ export async function* downloadArchive(
       await pause(1000, signal)
     }
   }
-  if (counter.done !== bytes || hash.digest('hex') !== sha256) throw damagedError('its checksum does not match')
+  if (counter.done !== bytes || hash.digest('hex') !== sha256)
+    throw damagedError('its checksum does not match')
 }
 
 const damagedError = (reason: string): AppError =>

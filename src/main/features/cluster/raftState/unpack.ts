@@ -3,7 +3,11 @@ import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
 import { AppError } from '../../../../shared/errors.ts'
 import { isExpired } from './inspectNode.ts'
-import { adaptAddresses, parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
+import {
+  adaptAddresses,
+  parseSavedAddresses,
+  type SavedAddresses,
+} from '../../../core/state/savedAddresses.ts'
 import { isLocked, decryptNodeKey } from './decryptNodeKey.ts'
 import type { WorkDir } from './workDir.ts'
 

@@ -107,7 +107,10 @@ describe.skipIf(!canStartLab)(
       // The preview waits for the full cluster state, so the nodes are known afterward.
       await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
       await eventually(async () => {
-        const links = await swarmdeck.app.handlers.nodes.testLink({ connectionId: connection }, swarmdeck.context)
+        const links = await swarmdeck.app.handlers.nodes.testLink(
+          { connectionId: connection },
+          swarmdeck.context,
+        )
         expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready'])
       })
     })

@@ -36,14 +36,18 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
   const swarmId = membership.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
   const nodes = await nodesOf(engine, membership, signal)
   const others =
-    nodes === null ? lastKnownManagers(membership, nodeLinks.known(connection.id)) : managersAmong(nodes, membership)
+    nodes === null
+      ? lastKnownManagers(membership, nodeLinks.known(connection.id))
+      : managersAmong(nodes, membership)
   const probed = await Promise.all(
     others.map((each) => probeManager(nodeLinks, connection.id, each, swarmId, signal)),
   )
   const seen = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
   const connectedState = connectedAs(membership, seen)
   const managers = [
-    ...(connectedState === 'outside' ? [] : [describeConnectedManager(membership, seen?.nodeId ?? '', connectedState, nodes !== null)]),
+    ...(connectedState === 'outside'
+      ? []
+      : [describeConnectedManager(membership, seen?.nodeId ?? '', connectedState, nodes !== null)]),
     ...probed,
   ]
   const backup = await newestBackup(deps, swarmId)
@@ -85,7 +89,14 @@ export async function findManagerWithLeader(
   return probed.find(({ leads }) => leads)?.name ?? null
 }
 
-const toPublicStatus = ({ nodeId, name, address, state, detail, error }: ProbedManager): ManagerDiagnosis => ({
+const toPublicStatus = ({
+  nodeId,
+  name,
+  address,
+  state,
+  detail,
+  error,
+}: ProbedManager): ManagerDiagnosis => ({
   nodeId,
   name,
   address,
@@ -153,7 +164,10 @@ function lastKnownManagers(membership: SwarmMembership, known: readonly KnownNod
 }
 
 /** @param seen the last recorded state of this node */
-function connectedAs({ state, manager, error }: SwarmMembership, seen: KnownNodeEntry | undefined): ConnectedNodeState {
+function connectedAs(
+  { state, manager, error }: SwarmMembership,
+  seen: KnownNodeEntry | undefined,
+): ConnectedNodeState {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
   // The node may never have been seen while its swarm was running. Its role is verified on disk before any change.
@@ -260,7 +274,8 @@ export function toProbeResult(membership: SwarmMembership, swarmId: string): Pro
   if (membership.swarmId !== null && swarmId !== '' && membership.swarmId !== swarmId) {
     return { ...defaults, state: 'otherSwarm', detail: 'In a different swarm' }
   }
-  if (state === 'locked') return { ...defaults, state: 'locked', detail: 'Docker is waiting for the unlock key' }
+  if (state === 'locked')
+    return { ...defaults, state: 'locked', detail: 'Docker is waiting for the unlock key' }
   if (state === 'inactive') return { ...defaults, state: 'otherSwarm', detail: 'No longer in a swarm' }
   if (manager) {
     const leads = state === 'active' && error === ''

@@ -17,7 +17,10 @@ const manager = (
   leads: false,
   ...overrides,
 })
-const context = (managers: readonly ProbedManager[], overrides: Partial<RecoveryContext> = {}): RecoveryContext => ({
+const context = (
+  managers: readonly ProbedManager[],
+  overrides: Partial<RecoveryContext> = {},
+): RecoveryContext => ({
   quorum: false,
   connected: 'manager',
   name: 'node1',
@@ -64,7 +67,11 @@ describe('recovery steps', () => {
       ['unlock 1', 'unlock 2', 'force 0', 'rejoin'],
     ],
     ['one of two is off', [connectedManager, manager(2, 'unreachable')], ['reach 1', 'force 0', 'rejoin']],
-    ['the others left', [connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')], ['force 0', 'rejoin']],
+    [
+      'the others left',
+      [connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')],
+      ['force 0', 'rejoin'],
+    ],
     ['it is the only one', [connectedManager], ['force 0']],
   ])('plans the steps when %s', (_, managers, expected) => {
     expect(kindsOf(managers)).toEqual(expected)
@@ -122,11 +129,17 @@ describe('recovery steps', () => {
   })
 
   it('does not offer to force if other managers still have a leader', () => {
-    const partitioned = [connectedManager, manager(2, 'running', { leads: true }), manager(3, 'running', { leads: true })]
+    const partitioned = [
+      connectedManager,
+      manager(2, 'running', { leads: true }),
+      manager(3, 'running', { leads: true }),
+    ]
     const steps = recoverySteps(context(partitioned, { backup }))
     expect(kinds(steps)).toEqual(['reach 1'])
     expect(steps[0]?.detail).toContain('do not force a new cluster')
-    expect(kindsOf([manager(1, 'locked'), ...partitioned.slice(1)], { connected: 'locked' })).toEqual(['unlock 0'])
+    expect(kindsOf([manager(1, 'locked'), ...partitioned.slice(1)], { connected: 'locked' })).toEqual([
+      'unlock 0',
+    ])
     expect(kindsOf(partitioned.slice(1), { connected: 'outside', backup })).toEqual(['reach 0'])
     const broken = recoverySteps(
       context([manager(1, 'partDown'), ...partitioned.slice(1)], { connected: 'broken', backup }),
@@ -156,14 +169,18 @@ describe('recovery steps', () => {
   it('states whether enough managers can be recovered', () => {
     const force = (managers: readonly ProbedManager[]): string =>
       recoverySteps(context(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
-    expect(force([connectedManager, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain('Do this only if')
+    expect(force([connectedManager, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain(
+      'Do this only if',
+    )
     expect(force([connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
       'Too few managers can be recovered',
     )
   })
 
   it('provides ready-to-run commands for each node', () => {
-    const steps = recoverySteps(context([connectedManager, manager(2, 'unreachable'), manager(3, 'engineDown')]))
+    const steps = recoverySteps(
+      context([connectedManager, manager(2, 'unreachable'), manager(3, 'engineDown')]),
+    )
     expect(steps.map(({ commands }) => commands)).toEqual([
       ['ping -c 3 10.0.0.12', 'ssh 10.0.0.12'],
       ['ssh 10.0.0.13 sudo systemctl start docker', 'ssh 10.0.0.13 sudo journalctl -u docker -n 50'],
@@ -195,7 +212,9 @@ describe('recovery steps', () => {
   })
 
   it('has nothing to do if the swarm has a leader and all managers are up', () => {
-    const steps = recoverySteps(context([connectedManager, manager(2, 'running'), manager(3, 'running')], { quorum: true }))
+    const steps = recoverySteps(
+      context([connectedManager, manager(2, 'running'), manager(3, 'running')], { quorum: true }),
+    )
     expect(kinds(steps)).toEqual(['done'])
   })
 
@@ -205,7 +224,9 @@ describe('recovery steps', () => {
   })
 
   it('warns against forcing if a manager rejects the login, since it may be running', () => {
-    const steps = recoverySteps(context([connectedManager, manager(2, 'loginRefused'), manager(3, 'unreachable')]))
+    const steps = recoverySteps(
+      context([connectedManager, manager(2, 'loginRefused'), manager(3, 'unreachable')]),
+    )
     expect(kinds(steps)).toEqual(['reach 2', 'reach 1', 'force 0', 'rejoin'])
     expect(steps[1]?.detail).not.toContain('Power it on')
     expect(steps[1]?.detail).toContain('Fix the login and check again')
@@ -221,7 +242,12 @@ describe('recovery steps', () => {
   })
 
   it('gives every step a unique title', () => {
-    const managers = [connectedManager, manager(2, 'unreachable'), manager(3, 'unknown'), manager(4, 'engineDown')]
+    const managers = [
+      connectedManager,
+      manager(2, 'unreachable'),
+      manager(3, 'unknown'),
+      manager(4, 'engineDown'),
+    ]
     const titles = recoverySteps(context(managers)).map(({ kind, title }) => kind + title)
     expect(new Set(titles).size).toBe(titles.length)
   })
@@ -232,7 +258,9 @@ describe('managers whose certificates have expired', () => {
     manager(number, 'expired', { detail: 'Its certificate expired in April' })
 
   it('are recovered by forcing a new cluster from outside the swarm, not by a restart', () => {
-    const steps = recoverySteps(context([expired(1), expired(2), expired(3)], { connected: 'broken', backup }))
+    const steps = recoverySteps(
+      context([expired(1), expired(2), expired(3)], { connected: 'broken', backup }),
+    )
     expect(kinds(steps)).toEqual(['force 0', 'rejoin'])
     expect(steps[0]?.detail).toMatch(
       /^Its certificate expired in April\. If the node’s clock is wrong, correct it /,
@@ -256,12 +284,16 @@ describe('managers whose certificates have expired', () => {
   })
 
   it('rejoin without forcing if the others have a leader', () => {
-    const steps = recoverySteps(context([connectedManager, manager(2, 'running'), expired(3)], { quorum: true }))
+    const steps = recoverySteps(
+      context([connectedManager, manager(2, 'running'), expired(3)], { quorum: true }),
+    )
     expect(kinds(steps)).toEqual(['rejoin 2'])
     expect(steps[0]?.title).toBe('Rejoin node3')
     expect(steps[0]?.commands).toContain('docker swarm leave --force')
     const leading = manager(2, 'running', { leads: true })
-    const partitioned = recoverySteps(context([expired(1), leading, manager(3, 'running')], { connected: 'broken' }))
+    const partitioned = recoverySteps(
+      context([expired(1), leading, manager(3, 'running')], { connected: 'broken' }),
+    )
     expect(kinds(partitioned)).toEqual(['reach 1'])
     expect(partitioned[0]?.detail).toContain('Its certificate expired in April')
   })

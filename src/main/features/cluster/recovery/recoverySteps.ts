@@ -52,12 +52,22 @@ const done: RecoveryStep = {
   commands: [],
 }
 
-const recoverableStates = ['unreachable', 'loginRefused', 'unknown', 'engineDown', 'partDown', 'locked'] as const
+const recoverableStates = [
+  'unreachable',
+  'loginRefused',
+  'unknown',
+  'engineDown',
+  'partDown',
+  'locked',
+] as const
 /** States from which a manager can return without rejoining. */
 type RecoverableState = (typeof recoverableStates)[number]
 
 /** Returns one step per recoverable manager, ordered by state. */
-function managerSteps(context: RecoveryContext, states: readonly RecoverableState[] = recoverableStates): RecoveryStep[] {
+function managerSteps(
+  context: RecoveryContext,
+  states: readonly RecoverableState[] = recoverableStates,
+): RecoveryStep[] {
   return states.flatMap((state) =>
     context.managers.flatMap((manager, index) =>
       manager.state === state ? [managerStep(state, manager, index, context)] : [],
@@ -74,7 +84,8 @@ function managerStep(
   const { name, detail } = manager
   const host = hostOf(manager.address)
   const isConnectedNode = context.connected !== 'outside' && index === 0
-  const remoteCommand = (...args: string[]): string => shellLine(isConnectedNode ? args : ['ssh', host, ...args])
+  const remoteCommand = (...args: string[]): string =>
+    shellLine(isConnectedNode ? args : ['ssh', host, ...args])
   const quorumNote = describeQuorumGain(context)
   switch (state) {
     case 'unreachable':
@@ -124,7 +135,9 @@ function managerStep(
         detail: joinSentences(detail, quorumNote),
         manager: index,
         commands: [
-          isConnectedNode ? 'docker swarm unlock' : shellLine(['ssh', '-t', host, 'docker', 'swarm', 'unlock']),
+          isConnectedNode
+            ? 'docker swarm unlock'
+            : shellLine(['ssh', '-t', host, 'docker', 'swarm', 'unlock']),
         ],
       }
     default:
@@ -225,7 +238,11 @@ function expiredStep(
   return {
     kind: 'rejoin',
     title: `Rejoin ${name}`,
-    detail: joinSentences(detail, wrongClockHint, 'Otherwise, remove the node, force it to leave and join it again'),
+    detail: joinSentences(
+      detail,
+      wrongClockHint,
+      'Otherwise, remove the node, force it to leave and join it again',
+    ),
     manager: index,
     commands: [
       `# on ${context.name}`,
@@ -250,7 +267,10 @@ function rejoin(context: RecoveryContext): RecoveryStep {
 function downNodesStep({ downNodes, address, name }: RecoveryContext): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: downNodes.length === 1 ? `Rejoin ${downNodes[0]?.hostname ?? 'the node'}` : `Rejoin ${downNodes.length} nodes`,
+    title:
+      downNodes.length === 1
+        ? `Rejoin ${downNodes[0]?.hostname ?? 'the node'}`
+        : `Rejoin ${downNodes.length} nodes`,
     detail:
       'Nodes that can reach this manager reconnect automatically within two minutes, in their previous roles. If a node stays down, force it to leave, join it again and remove its old entry.',
     manager: null,

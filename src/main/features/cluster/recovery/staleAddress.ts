@@ -25,7 +25,8 @@ export async function findStaleAddress(
   signal: AbortSignal,
 ): Promise<LostAddress | null> {
   const { name, nodeId, nodeAddress, manager, managers } = await readMembership(engine, signal)
-  const advertised = managers.find((each) => each.nodeId === nodeId)?.address ?? joinHostPort(nodeAddress, '2377')
+  const advertised =
+    managers.find((each) => each.nodeId === nodeId)?.address ?? joinHostPort(nodeAddress, '2377')
   if (!manager || isIP(nodeAddress) === 0) return null
   const hostAddresses = await readServerAddresses(host, signal)
   const [now] = hostAddresses

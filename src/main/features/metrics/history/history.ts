@@ -75,7 +75,8 @@ class HistoryThread implements History {
   }
 
   read(connectionId: string, subject: Subject, range: HistoryRange): Promise<HistoryData> {
-    if (this.#fallbackStore !== null) return Promise.resolve(this.#fallbackStore.read(connectionId, subject, range, Date.now()))
+    if (this.#fallbackStore !== null)
+      return Promise.resolve(this.#fallbackStore.read(connectionId, subject, range, Date.now()))
     return new Promise((resolve, reject) => {
       this.#next += 1
       const id = this.#next
@@ -116,7 +117,12 @@ class HistoryThread implements History {
   }
 
   #start(): Worker | null {
-    if (this.#isClosed || this.#fallbackStore !== null || performance.now() - this.#startedAt < RESTART_DELAY_MS) return null
+    if (
+      this.#isClosed ||
+      this.#fallbackStore !== null ||
+      performance.now() - this.#startedAt < RESTART_DELAY_MS
+    )
+      return null
     this.#startedAt = performance.now()
     const worker = this.#createWorker()
     if (worker === null) return null

@@ -143,7 +143,9 @@ export class HistoryStore {
     try {
       for (const [connectionId, lines] of this.#clusters) {
         const dirty = [...lines.values()].flatMap(({ key, blocks }) =>
-          blocks.flatMap((block) => (block.isDirty && resolutions[block.grain]?.lasting ? [{ key, block }] : [])),
+          blocks.flatMap((block) =>
+            block.isDirty && resolutions[block.grain]?.lasting ? [{ key, block }] : [],
+          ),
         )
         if (file === null || dirty.length === 0) continue
         file.write(
@@ -190,7 +192,9 @@ export class HistoryStore {
       const resolution: Resolution | undefined = resolutions[grain]
       if (resolution === undefined) return true
       const end = start + blockMs(resolution)
-      return resolution.lasting && this.#file !== null && !isDirty ? end <= now : end + resolutions[0].keptMs <= now
+      return resolution.lasting && this.#file !== null && !isDirty
+        ? end <= now
+        : end + resolutions[0].keptMs <= now
     }
     for (const [connectionId, lines] of this.#clusters) {
       for (const [id, { blocks }] of lines) {

@@ -29,7 +29,10 @@ export type HistoryRange = MetricsRange | 'lately' | 'week'
 
 /** For each range: its length, the step between points, and its resolutions. A coarser resolution fills gaps. */
 export const ranges: Readonly<
-  Record<HistoryRange, { readonly ms: number; readonly stepMs: number; readonly resolutions: readonly number[] }>
+  Record<
+    HistoryRange,
+    { readonly ms: number; readonly stepMs: number; readonly resolutions: readonly number[] }
+  >
 > = {
   '15m': { ms: 15 * MINUTE_MS, stepMs: 10 * SECOND_MS, resolutions: [0, 1] },
   '1h': { ms: HOUR_MS, stepMs: 10 * SECOND_MS, resolutions: [0, 1] },

@@ -14,7 +14,8 @@ export async function runDemoNetworkTest(
   signal: AbortSignal,
 ): Promise<NetworkTest> {
   const blocked = blockedRoutesSchema.parse(await simulated?.('network', signal))
-  const isBlocked = (from: string, to: string): boolean => blocked.some((route) => route.from === from && route.to === to)
+  const isBlocked = (from: string, to: string): boolean =>
+    blocked.some((route) => route.from === from && route.to === to)
   const pairs = nodes.flatMap((from, row) =>
     nodes.map((to, column) => ({ from, to, isSame: row === column })),
   )

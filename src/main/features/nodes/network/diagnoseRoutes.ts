@@ -1,5 +1,10 @@
 // Probes routes between nodes, then retries the failed ones while watching which firewall rule drops packets.
-import { explainLosses, type PacketLossCause, type RouteEndpoint, type FailedRoute } from './explainPacketLoss.ts'
+import {
+  explainLosses,
+  type PacketLossCause,
+  type RouteEndpoint,
+  type FailedRoute,
+} from './explainPacketLoss.ts'
 import { readRules } from './firewall/readRules.ts'
 import type { StartedProbers } from './startProbers.ts'
 import { probeRoutes, type ProbeResult, type NetworkRoute } from './probeRoutes.ts'
@@ -44,7 +49,8 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
       }),
     )
   const before = await readAllRules()
-  for (const [route, result] of await probeRoutes(probers, lost, options.packetCount, signal, true)) results.set(route, result)
+  for (const [route, result] of await probeRoutes(probers, lost, options.packetCount, signal, true))
+    results.set(route, result)
   const after = await readAllRules()
   const rules = new Map(
     suspects.map((id, index) => {
@@ -52,9 +58,12 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
       return [id, oldRules === null || newRules === null ? null : { before: oldRules, after: newRules }]
     }),
   )
-  const keyOf = (from: string, to: string, { port, proto }: NetworkRoute): string => `${from} ${to} ${port}/${proto}`
+  const keyOf = (from: string, to: string, { port, proto }: NetworkRoute): string =>
+    `${from} ${to} ${port}/${proto}`
   const open = new Set(
-    [...results].flatMap(([route, { state }]) => (state === 'open' ? [keyOf(route.from, route.to, route)] : [])),
+    [...results].flatMap(([route, { state }]) =>
+      state === 'open' ? [keyOf(route.from, route.to, route)] : [],
+    ),
   )
   const stillBroken = lost.filter(isBroken).flatMap((route): (FailedRoute & { readonly way: R })[] => {
     const [from, to] = [endpoints.get(route.from), endpoints.get(route.to)]
@@ -62,11 +71,24 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
     if (from === undefined || to === undefined || result === undefined) return []
     const { proto, port } = route
     const worksBack = open.has(keyOf(route.to, route.from, route))
-    return [{ way: route, from, to, proto, port, sent: result.sent, isRefused: result.state !== 'lost', reverseWorks: worksBack }]
+    return [
+      {
+        way: route,
+        from,
+        to,
+        proto,
+        port,
+        sent: result.sent,
+        isRefused: result.state !== 'lost',
+        reverseWorks: worksBack,
+      },
+    ]
   })
   const causes = explainLosses(stillBroken, rules)
   return {
     results,
-    causes: new Map(stillBroken.flatMap(({ way: route }, index) => (causes[index] ? [[route, causes[index]]] : []))),
+    causes: new Map(
+      stillBroken.flatMap(({ way: route }, index) => (causes[index] ? [[route, causes[index]]] : [])),
+    ),
   }
 }

@@ -33,7 +33,10 @@ export interface PacketLossCause {
 }
 
 /** Firewall rules before and after the packets were sent, by node id. Null if they could not be read. */
-export type RuleSnapshots = ReadonlyMap<string, { readonly before: FirewallRules; readonly after: FirewallRules } | null>
+export type RuleSnapshots = ReadonlyMap<
+  string,
+  { readonly before: FirewallRules; readonly after: FirewallRules } | null
+>
 
 /** Returns one cause per route, in the same order. */
 export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots): PacketLossCause[] {
@@ -51,7 +54,10 @@ export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots
 }
 
 /** Prefers the target's inbound rules, the most common cause, over the sender's outbound rules. */
-function findBlockingRule({ from, to, proto, port, sent }: FailedRoute, rules: RuleSnapshots): BlockedRoute | null {
+function findBlockingRule(
+  { from, to, proto, port, sent }: FailedRoute,
+  rules: RuleSnapshots,
+): BlockedRoute | null {
   const found = (['in', 'out'] as const).flatMap((direction): BlockedRoute[] => {
     const [at, peer] = direction === 'in' ? [to, from.address] : [from, to.address]
     const snapshots = rules.get(at.id) ?? null
@@ -108,7 +114,8 @@ function causeOf(
       : `A firewall rule (${tool}) on ${at.name} probably drops ${label}.`
   }
   const unreadable = [to, from].filter(({ id }) => (rules.get(id) ?? null) === null).map(({ name }) => name)
-  if (unreadable.length > 0) return `The firewall rules of ${unreadable.join(' and ')} cannot be read without root.`
+  if (unreadable.length > 0)
+    return `The firewall rules of ${unreadable.join(' and ')} cannot be read without root.`
   return isRefused
     ? `No rule on either node drops ${label}; check that Docker on ${to.name} is listening on that port.`
     : `No rule on either node drops ${label}; a firewall between them, such as a cloud security group, may be blocking it.`

@@ -42,7 +42,10 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
     expect(opened.commands).toEqual([
       `iptables -I INPUT 1 -p udp --dport 4789 -s ${addressOfNode(2)} -j ACCEPT`,
     ])
-    const overlayTest = await lab.runToEnd({ kind: 'cluster.testOverlay', image: 'registry.lab:5000/web:1.0' })
+    const overlayTest = await lab.runToEnd({
+      kind: 'cluster.testOverlay',
+      image: 'registry.lab:5000/web:1.0',
+    })
     expect([overlayTest.state, overlayTest.detail]).toEqual(['converged', expect.stringMatching(/\b6\b/)])
     await eventually(() =>
       expect(dockerOn(1, 'network', 'ls', '-q', '-f', 'name=swarmdeck-network-test')).toBe(''),

@@ -141,8 +141,8 @@ describe('scheduled network tests', () => {
 
 describe('lost packets', () => {
   const textsOf = (routes: BrokenRoute[], overrides: Partial<ClusterState> = {}): (string | null)[] =>
-    clusterHealth({ ...connected, ...overrides, brokenRoutes: routes }).reasons.flatMap(({ kind, text, because }) =>
-      kind === 'networkBroken' ? [text, because] : [],
+    clusterHealth({ ...connected, ...overrides, brokenRoutes: routes }).reasons.flatMap(
+      ({ kind, text, because }) => (kind === 'networkBroken' ? [text, because] : []),
     )
 
   it('produce one finding per node that cannot receive or send', () => {

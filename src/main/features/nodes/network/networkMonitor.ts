@@ -77,7 +77,8 @@ export class NetworkMonitor {
         for (const id of this.#tracked.keys()) if (!saved.has(id)) this.#tracked.delete(id)
         for (const id of saved) this.#syncHealth(id)
         for (const id of getScheduledIds())
-          if (this.#running.size < MAX_CONCURRENT_TESTS && this.#isDue(id, Date.now())) void this.#startTest(id, false)
+          if (this.#running.size < MAX_CONCURRENT_TESTS && this.#isDue(id, Date.now()))
+            void this.#startTest(id, false)
       },
     })
     return () => {
@@ -109,7 +110,8 @@ export class NetworkMonitor {
   }
 
   remedy(connectionId: string, nodeId: string, port: string): Remedy | null {
-    const offered = this.#deps.store.get(connectionId).latest?.broken.flatMap(({ remedies }) => remedies) ?? []
+    const offered =
+      this.#deps.store.get(connectionId).latest?.broken.flatMap(({ remedies }) => remedies) ?? []
     return offered.find(({ id, machineId }) => machineId === nodeId && id.endsWith(`:${port}`)) ?? null
   }
 
@@ -135,7 +137,10 @@ export class NetworkMonitor {
     const stored = isNew ? store.get(connectionId) : tracked.stored
     const defaults = { seenAt: Date.now(), triedAt: 0, members: '', changedAt: null, round: 0 }
     if (isNew) this.#tracked.set(connectionId, { ...defaults, ...tracked, stored })
-    reportBrokenRoutes(connectionId, stored.latest?.broken.filter(({ tests }) => tests >= CONFIRM_AFTER_TESTS) ?? [])
+    reportBrokenRoutes(
+      connectionId,
+      stored.latest?.broken.filter(({ tests }) => tests >= CONFIRM_AFTER_TESTS) ?? [],
+    )
   }
 
   /** @param settleMs how long the cluster must have been tracked before its first test */

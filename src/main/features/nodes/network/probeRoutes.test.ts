@@ -12,7 +12,10 @@ const routes = [1, 2, 3].flatMap((distance) =>
 )
 
 /** @param noiseRate unrelated packets per second that arrive at n2 */
-function fakeProbers(isBlocked: (from: string, to: string) => boolean, noiseRate: number): Map<string, Prober> {
+function fakeProbers(
+  isBlocked: (from: string, to: string) => boolean,
+  noiseRate: number,
+): Map<string, Prober> {
   const counts = new Map<string, number>()
   const refused = new Map<string, number>()
   const startedAt = performance.now()
@@ -60,6 +63,8 @@ it('treats a refused connection as delivered if the target’s kernel refused it
   const tcpRoutes = routes.map((route): NetworkRoute => ({ ...route, proto: 'tcp', port: 2377 }))
   const results = await probeRoutes(fakeProbers(isBlocked, 0), tcpRoutes, () => 1, never)
   expect(
-    [...results].flatMap(([{ from, to }, { state }]) => (state === 'closed' ? [] : [`${from} ${to} ${state}`])),
+    [...results].flatMap(([{ from, to }, { state }]) =>
+      state === 'closed' ? [] : [`${from} ${to} ${state}`],
+    ),
   ).toEqual(['n1 n4 refused'])
 })

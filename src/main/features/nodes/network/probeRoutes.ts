@@ -119,7 +119,11 @@ interface CounterSample {
 }
 
 /** @param noisePackets upper estimate of the unrelated packets in `counted` */
-export function classifyDelivery(sent: number, counted: number, noisePackets: number): 'open' | 'lost' | 'unclear' {
+export function classifyDelivery(
+  sent: number,
+  counted: number,
+  noisePackets: number,
+): 'open' | 'lost' | 'unclear' {
   if (counted < sent / 2) return 'lost'
   return counted - noisePackets >= sent / 2 ? 'open' : 'unclear'
 }
@@ -151,7 +155,8 @@ async function probeTcpRoutes<R extends NetworkRoute>(
           probers,
           group.flatMap((route) => Array.from({ length: times }, () => route)),
         )
-        for (const route of group) if (times === 1) results.set(route, toProbeResult(responses, route.address))
+        for (const route of group)
+          if (times === 1) results.set(route, toProbeResult(responses, route.address))
       }),
     )
   await connectAll(routes)
@@ -190,7 +195,8 @@ async function probeTcpRoutes<R extends NetworkRoute>(
     })
     for (const batch of toBatches(mixed)) {
       const batchCounts = await countKernelRefusals(batch)
-      for (const route of batch) if ((batchCounts.get(route.to) ?? 0) >= CONNECTIONS_PER_ROUTE - 1) markClosed(route)
+      for (const route of batch)
+        if ((batchCounts.get(route.to) ?? 0) >= CONNECTIONS_PER_ROUTE - 1) markClosed(route)
     }
   }
   return results

@@ -29,7 +29,8 @@ interface ServerRoute extends NetworkRoute {
 }
 
 /** Sends fewer packets to a member's gossip port, because Docker logs every invalid one. */
-const packetCountOf = (route: ServerRoute): number => (route.target.member && route.name === 'gossipUdp' ? 6 : 20)
+const packetCountOf = (route: ServerRoute): number =>
+  route.target.member && route.name === 'gossipUdp' ? 6 : 20
 
 /** Errors: only the signal's reason. */
 export async function probeServers(
@@ -63,7 +64,8 @@ export async function probeServers(
           ),
       ),
     )
-    const holderOf = ({ to, port, proto }: ServerRoute): string => holders.get(to)?.get(`${port}/${proto}`) ?? ''
+    const holderOf = ({ to, port, proto }: ServerRoute): string =>
+      holders.get(to)?.get(`${port}/${proto}`) ?? ''
     const routes = allRoutes.filter((route) => {
       const reason = [route.source, route.target].flatMap(({ id, name }) => {
         const failure = started.failed.get(id)
@@ -77,10 +79,15 @@ export async function probeServers(
     const { results, causes } = await diagnoseRoutes(
       started,
       routes,
-      { endpoints: servers, packetCount: packetCountOf, isBroken: ({ state }) => state === 'lost' || state === 'refused' },
+      {
+        endpoints: servers,
+        packetCount: packetCountOf,
+        isBroken: ({ state }) => state === 'lost' || state === 'refused',
+      },
       stopSignal,
     )
-    for (const route of routes) onProbe({ ...emptyProbe(route), ...toProbeOutcome(route, results.get(route), causes.get(route)) })
+    for (const route of routes)
+      onProbe({ ...emptyProbe(route), ...toProbeOutcome(route, results.get(route), causes.get(route)) })
   } finally {
     controller.abort(new Error('The test has ended.'))
   }

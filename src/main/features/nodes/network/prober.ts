@@ -78,7 +78,11 @@ export interface Prober {
 const COMMAND_TIMEOUT_MS = 10_000
 
 /** `connectSignal` aborts only the connection attempt; `signal` stops the script. Host errors are passed on. */
-export async function startProber(host: Host, connectSignal: AbortSignal, signal: AbortSignal): Promise<Prober> {
+export async function startProber(
+  host: Host,
+  connectSignal: AbortSignal,
+  signal: AbortSignal,
+): Promise<Prober> {
   const shell = await host.shell(connectSignal)
   const commands = new CommandQueue()
   let received: string[] = []
@@ -126,7 +130,8 @@ export async function startProber(host: Host, connectSignal: AbortSignal, signal
   await Promise.race([sendCommand('count'), exited])
   return {
     count: async () => parseCounters(await sendCommand('count')),
-    send: async (address, port, times) => (await sendCommand(`send ${address} ${port} ${times}`))[0] === 'sent',
+    send: async (address, port, times) =>
+      (await sendCommand(`send ${address} ${port} ${times}`))[0] === 'sent',
     connect: async (port, addresses) => {
       const lines = await sendCommand(`connect ${port} ${addresses.join(' ')}`)
       if (lines[0] === 'unable') return null
@@ -149,7 +154,8 @@ export function parseCounters(lines: readonly string[]): KernelCounters {
     const names = lines[index - 1]?.split(/\s+/) ?? []
     if (/^Udp6\w+$/.test(kind)) counters.set(kind, Number(fields[0]))
     else if (names[0] === kind && /^-?\d/.test(fields[0] ?? ''))
-      for (const [column, value] of fields.entries()) counters.set(`${kind}${names[column + 1]}`, Number(value))
+      for (const [column, value] of fields.entries())
+        counters.set(`${kind}${names[column + 1]}`, Number(value))
   }
   const sum = (...names: string[]): number => names.reduce((all, name) => all + (counters.get(name) ?? 0), 0)
   return {

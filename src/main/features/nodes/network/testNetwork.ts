@@ -136,8 +136,12 @@ function buildMatrices(
   const size = nodes.length
   const carryOver = <T>(getPrevious: (cell: number) => T, fallback: T): T[] =>
     Array.from({ length: size * size }, (_, cell) => {
-      const [row, column] = [Math.floor(cell / size), cell % size].map((index) => previousIndexes.get(nodes[index]?.id ?? ''))
-      return row === undefined || column === undefined ? fallback : getPrevious(row * previousIndexes.size + column)
+      const [row, column] = [Math.floor(cell / size), cell % size].map((index) =>
+        previousIndexes.get(nodes[index]?.id ?? ''),
+      )
+      return row === undefined || column === undefined
+        ? fallback
+        : getPrevious(row * previousIndexes.size + column)
     })
   const routes = new Map<ReachPort, string[]>()
   for (const port of reachPort.options) {
@@ -149,7 +153,9 @@ function buildMatrices(
       )
   }
   const latencies =
-    isFull || (previous?.latencies.length ?? 0) > 0 ? carryOver((cell) => previous?.latencies[cell] ?? null, null) : []
+    isFull || (previous?.latencies.length ?? 0) > 0
+      ? carryOver((cell) => previous?.latencies[cell] ?? null, null)
+      : []
   for (const [route, { state, latencyMs }] of results) {
     const cell = (indexes.get(route.from) ?? 0) * size + (indexes.get(route.to) ?? 0)
     const letters = routes.get(route.name) ?? Array.from({ length: size * size }, () => '-')
@@ -157,7 +163,10 @@ function buildMatrices(
     routes.set(route.name, letters)
     if (route.name === 'gossipTcp' && latencyMs !== null) latencies[cell] = latencyMs
   }
-  return { ways: Object.fromEntries([...routes].map(([port, letters]) => [port, letters.join('')])), latencies }
+  return {
+    ways: Object.fromEntries([...routes].map(([port, letters]) => [port, letters.join('')])),
+    latencies,
+  }
 }
 
 function listBrokenRoutes(

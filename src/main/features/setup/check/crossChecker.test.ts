@@ -56,7 +56,13 @@ it('warns but does not block if no existing node is reachable', async () => {
       options: swarmOptions.parse({}),
       partialSwarm: null,
     }),
-    readExistingSwarm: async () => ({ swarmId: 's', dataPathPort: 4789, nodeIds: ['n1'], addresses: [], members: [] }),
+    readExistingSwarm: async () => ({
+      swarmId: 's',
+      dataPathPort: 4789,
+      nodeIds: ['n1'],
+      addresses: [],
+      members: [],
+    }),
     onChange: () => {},
   })
   await checker.start([{ machineId: 'm1', state: 'done', step: '', at: null, facts, findings: [] }])

@@ -158,7 +158,10 @@ export class CrossChecker {
 
   #reportFailure(error: unknown): void {
     const appError = toAppError(error, 'The connectivity test')
-    this.#deps.log('warn', 'The connectivity test could not run', { code: appError.code, error: appError.message })
+    this.#deps.log('warn', 'The connectivity test could not run', {
+      code: appError.code,
+      error: appError.message,
+    })
     this.#addToAll({
       about: 'reachability',
       severity: 'warning',
@@ -170,7 +173,9 @@ export class CrossChecker {
   }
 
   #addToAll(finding: Finding): void {
-    this.#findings = new Map(this.#deps.context().machineIds.map((id) => [id, [...this.findings(id), finding]]))
+    this.#findings = new Map(
+      this.#deps.context().machineIds.map((id) => [id, [...this.findings(id), finding]]),
+    )
   }
 }
 

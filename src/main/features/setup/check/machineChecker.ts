@@ -152,5 +152,12 @@ const stoppedError = (): AppError => new AppError('cancelled', 'The check was st
 function toFailureFinding(error: unknown): Finding {
   const appError = toAppError(error, 'The check')
   const text = appError.message.replace(/\.$/, '')
-  return { about: 'ssh', severity: 'blocking', text, reason: appError.hint, remedies: [], error: appError.toData() }
+  return {
+    about: 'ssh',
+    severity: 'blocking',
+    text,
+    reason: appError.hint,
+    remedies: [],
+    error: appError.toData(),
+  }
 }

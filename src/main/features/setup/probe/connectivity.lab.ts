@@ -143,7 +143,11 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
       'DROP',
     )
     probes = new LabProbes(lab)
-    const joining = [probes.machine('node1', { member: true }), probes.machine('node2'), probes.machine('node5')]
+    const joining = [
+      probes.machine('node1', { member: true }),
+      probes.machine('node2'),
+      probes.machine('node5'),
+    ]
     const all = await probeAll(joining)
     expect(describeBlocked(all)).toEqual(['node5 node1 4789/udp blocked'])
     expect(notOpen(all)[0]?.remedies[0]).toMatchObject({

@@ -2,11 +2,19 @@
 import { describe, expect, it } from 'vitest'
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { compareMachines } from './crossFindings.ts'
-import { respondingEngine, loadInspection, type EngineOptions } from '../../../../testing/setup/inspectionFixture.ts'
+import {
+  respondingEngine,
+  loadInspection,
+  type EngineOptions,
+} from '../../../../testing/setup/inspectionFixture.ts'
 import { findingsOf } from './machine/inspectMachine.ts'
 import type { ComparisonContext } from './probes.ts'
 
-function check(id: string, engineOptions: EngineOptions = {}, overrides: Partial<MachineFacts> = {}): MachineCheck {
+function check(
+  id: string,
+  engineOptions: EngineOptions = {},
+  overrides: Partial<MachineFacts> = {},
+): MachineCheck {
   const number = Number(id.slice(1))
   const inspection = loadInspection('debianSid', respondingEngine({ id: `engine-${id}`, ...engineOptions }))
   const address = { address: `192.168.7.${number}`, interface: 'eth0', mtu: 1500, defaultRoute: true }
@@ -74,7 +82,10 @@ describe('comparing servers', () => {
 
   it('compares clocks with this computer, unless the servers outvote it', () => {
     const ahead = [check('m1'), check('m2', {}, { clockOffsetMs: 95_000 })]
-    expect(findingFor(ahead, 'm2', 'clock')).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
+    expect(findingFor(ahead, 'm2', 'clock')).toMatchObject({
+      severity: 'blocking',
+      text: 'The clock is 95 s ahead',
+    })
     expect(findingFor(ahead, 'm1', 'clock')?.severity).toBe('fine')
 
     const wrongLocalClock = [
@@ -107,7 +118,9 @@ describe('comparing servers', () => {
       severity: 'warning',
       text: '10.0.2.15 is also used by fra-2; 192.168.56.11 on eth1 is unique',
     })
-    expect(findingFor([behindNat('m1', null), behindNat('m2', null)], 'm1', 'address')?.severity).toBe('blocking')
+    expect(findingFor([behindNat('m1', null), behindNat('m2', null)], 'm1', 'address')?.severity).toBe(
+      'blocking',
+    )
   })
 
   const at = (address: string): MachineCheck =>
@@ -117,7 +130,8 @@ describe('comparing servers', () => {
     expect(findingFor([at('10.0.0.5')], 'm1', 'address')?.text).toContain('10.0.0.0/20')
     expect(findingFor([at('10.20.0.5')], 'm1', 'address')?.severity).toBe('fine')
     expect(
-      findingFor([at('10.0.0.5')], 'm1', 'address', { targetSwarmId: null, addressPools: ['172.30.0.0/16'] })?.severity,
+      findingFor([at('10.0.0.5')], 'm1', 'address', { targetSwarmId: null, addressPools: ['172.30.0.0/16'] })
+        ?.severity,
     ).toBe('fine')
     expect(findingFor([at('10.0.0.5')], 'm1', 'address', { targetSwarmId: 'c1' })?.severity).toBe('fine')
   })
@@ -132,9 +146,9 @@ describe('comparing servers', () => {
       remedies: [{ label: 'Upgrade Docker', runnable: false }],
     })
     expect(found('25.0.0')?.severity).toBe('fine')
-    expect(found('20.10.24', { targetSwarmId: null, addresses: new Map([['m1', '10.20.0.1']]) })?.severity).toBe(
-      'fine',
-    )
+    expect(
+      found('20.10.24', { targetSwarmId: null, addresses: new Map([['m1', '10.20.0.1']]) })?.severity,
+    ).toBe('fine')
   })
 
   it('reports the smallest MTU among the servers', () => {
@@ -186,18 +200,22 @@ describe('comparing servers', () => {
   })
   it('accepts members of the target swarm and blocks members of any other', () => {
     const context = { joins: 'ours', members: new Set(['n7']) }
-    expect(findingFor([check('m1', member('active', 'ours'))], 'm1', 'swarm', { targetSwarmId: 'ours' })?.severity).toBe(
-      'fine',
-    )
+    expect(
+      findingFor([check('m1', member('active', 'ours'))], 'm1', 'swarm', { targetSwarmId: 'ours' })?.severity,
+    ).toBe('fine')
     expect(findingFor([check('m1', member('active', null))], 'm1', 'swarm', context)?.severity).toBe('fine')
-    expect(findingFor([check('m1', member('active', 'theirs'))], 'm1', 'swarm', { targetSwarmId: 'ours' })).toMatchObject({
+    expect(
+      findingFor([check('m1', member('active', 'theirs'))], 'm1', 'swarm', { targetSwarmId: 'ours' }),
+    ).toMatchObject({
       severity: 'blocking',
       text: 'Already a worker of another swarm, theirs',
     })
-    expect(findingFor([check('m1', member('active', null))], 'm1', 'swarm', { targetSwarmId: 'ours' })?.severity).toBe(
+    expect(
+      findingFor([check('m1', member('active', null))], 'm1', 'swarm', { targetSwarmId: 'ours' })?.severity,
+    ).toBe('blocking')
+    expect(findingFor([check('m1', member('locked', 'ours'))], 'm1', 'swarm', context)?.severity).toBe(
       'blocking',
     )
-    expect(findingFor([check('m1', member('locked', 'ours'))], 'm1', 'swarm', context)?.severity).toBe('blocking')
   })
 
   it('returns the same findings after they are merged into the checks', () => {

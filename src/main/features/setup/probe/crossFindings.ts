@@ -103,7 +103,10 @@ function compareDockerVersions(peer: Peer, others: readonly Peer[]): Finding | n
     .toSorted(compareVersions)
     .at(-1)
   const older = newest !== undefined && releaseIndex(newest) - releaseIndex(version) >= 2
-  return passed('dockerVersion', `${formatDockerVersion(peer.facts)}${older ? `; another server runs ${newest}` : ''}`)
+  return passed(
+    'dockerVersion',
+    `${formatDockerVersion(peer.facts)}${older ? `; another server runs ${newest}` : ''}`,
+  )
 }
 
 function compareHostnames(peer: Peer, others: readonly Peer[]): Finding {

@@ -38,7 +38,10 @@ export interface Probes {
    * another swarm. Pure and idempotent. Returns findings by server ID, each of which replaces the server's own
    * finding with the same `about`.
    */
-  compare(checks: readonly MachineCheck[], context: ComparisonContext): ReadonlyMap<string, readonly Finding[]>
+  compare(
+    checks: readonly MachineCheck[],
+    context: ComparisonContext,
+  ): ReadonlyMap<string, readonly Finding[]>
   /**
    * Tests 2377/tcp to managers, 7946/tcp, 7946/udp and the UDP data path port with a temporary listener and
    * sender. Calls `onProbe` when each probe starts and finishes. Throws only if the signal aborts.

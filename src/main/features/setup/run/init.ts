@@ -1,7 +1,13 @@
 // Creates the swarm on its first manager.
 import { initSwarm, leaveSwarm, readMembership } from '../../../core/docker/membership.ts'
 import { poolsOf, setupLabel } from '../plan.ts'
-import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from './swarmOwnership.ts'
+import {
+  isPartiallyCreated,
+  isInTargetSwarm,
+  canForceLeave,
+  otherSwarmError,
+  assertUnlocked,
+} from './swarmOwnership.ts'
 import { engineOf, machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 
 /** The swarm is labeled with the setup ID, so it can be recognized if the /swarm/init response is lost. */
@@ -12,7 +18,8 @@ export const init: StepHandler = {
   checkDone: async (context) => {
     const engine = await engineOf(context, machineOf(context))
     const membership = await readMembership(engine, context.signal)
-    if (membership.state !== 'active' || !membership.manager || !isInTargetSwarm(membership, context.spec)) return null
+    if (membership.state !== 'active' || !membership.manager || !isInTargetSwarm(membership, context.spec))
+      return null
     await recordFirstManager(context, membership)
     return 'The swarm already exists'
   },

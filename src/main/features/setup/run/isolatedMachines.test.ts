@@ -13,9 +13,11 @@ const pairs = (reaches: (from: string, to: string) => boolean): OverlayPair[] =>
       .map((to) => ({ from, to, result: reaches(from, to) ? 'whole' : 'nothing' })),
   )
 const isolatedIds = (reaches: (from: string, to: string) => boolean): string[] =>
-  findIsolatedMachines(pairs(reaches), { machines, first: 'm1', nodeIds: { m1: 'm1', m2: 'm2', m3: 'm3' } }).map(
-    ({ id }) => id,
-  )
+  findIsolatedMachines(pairs(reaches), {
+    machines,
+    first: 'm1',
+    nodeIds: { m1: 'm1', m2: 'm2', m3: 'm3' },
+  }).map(({ id }) => id)
 
 it('finds a server that has no connectivity in either direction', () => {
   expect(isolatedIds((from, to) => from !== 'm3' && to !== 'm3')).toEqual(['m3'])

@@ -2,7 +2,12 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { joinSwarm, leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import {
+  joinSwarm,
+  leaveSwarm,
+  readMembership,
+  type SwarmMembership,
+} from '../../../core/docker/membership.ts'
 import { changeNode } from '../../nodes/index.ts'
 import type { MachineSpec, RunSpec } from '../setupDocument.ts'
 import { readJoinParams, type JoinParams } from './joinParams.ts'
@@ -29,12 +34,20 @@ export const join: StepHandler = {
   checkDone: async (context) => {
     const machine = machineOf(context)
     const membership = await readMembership(await engineOf(context, machine), context.signal)
-    if (membership.state !== 'active' || membership.nodeId === null || !isInTargetSwarm(membership, context.spec))
+    if (
+      membership.state !== 'active' ||
+      membership.nodeId === null ||
+      !isInTargetSwarm(membership, context.spec)
+    )
       return null
     recordNode(context, machine, membership.nodeId)
     const nodes = await listNodesWithRetry(await managerEngine(context), context.signal)
     const node = nodes.find(({ id }) => id === membership.nodeId)
-    if (node?.role !== machine.role || wasDrainedByUndo(context, node) || !isFullyJoined(context.spec, nodes, node))
+    if (
+      node?.role !== machine.role ||
+      wasDrainedByUndo(context, node) ||
+      !isFullyJoined(context.spec, nodes, node)
+    )
       return null
     await context.tools.saveNodeLink(machine, node.id)
     return `${machine.name} is already in the swarm`
@@ -67,7 +80,11 @@ export const join: StepHandler = {
 }
 
 /** Cleans up an interrupted join. Returns the stale node ID, which the caller removes from the swarm. */
-async function leavePartialJoin(context: RunContext, machine: MachineSpec, engine: Engine): Promise<string | null> {
+async function leavePartialJoin(
+  context: RunContext,
+  machine: MachineSpec,
+  engine: Engine,
+): Promise<string | null> {
   const membership = await readMembership(engine, context.signal)
   if (membership.state === 'inactive') return null
   if (!context.isRetry || !canForceLeave(membership, context.spec))
@@ -97,14 +114,22 @@ async function sendJoin(
     // A previous process may have sent the same request just before it was killed.
     const isDuplicate = context.isRetry && error instanceof AppError && error.code === 'swarm.already'
     const membership = isDuplicate ? await waitForPendingJoin(context, machine, engine) : null
-    if (membership?.state !== 'active' || membership.nodeId === null || !isInTargetSwarm(membership, context.spec))
+    if (
+      membership?.state !== 'active' ||
+      membership.nodeId === null ||
+      !isInTargetSwarm(membership, context.spec)
+    )
       throw error
     return membership.nodeId
   }
 }
 
 /** A manager whose join was interrupted may already be a Raft member, so give it time to recover. */
-async function waitForPendingJoin(context: RunContext, machine: MachineSpec, engine: Engine): Promise<SwarmMembership> {
+async function waitForPendingJoin(
+  context: RunContext,
+  machine: MachineSpec,
+  engine: Engine,
+): Promise<SwarmMembership> {
   return waitUntil({
     read: () => readMembership(engine, context.signal),
     isDone: ({ state, nodeId }) => {

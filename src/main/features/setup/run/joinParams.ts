@@ -16,7 +16,11 @@ export interface JoinParams {
 }
 
 /** Throws `swarm.noQuorum` or a similar error if the swarm has no leader. */
-export async function readJoinParams(context: RunContext, machine: MachineSpec, manager: Engine): Promise<JoinParams> {
+export async function readJoinParams(
+  context: RunContext,
+  machine: MachineSpec,
+  manager: Engine,
+): Promise<JoinParams> {
   const remark = await recoverPartialJoin(context, machine, manager)
   if (machine.role === 'manager') await waitForJoiningManagers(context, manager)
   const [token, nodes, queriedManager] = await Promise.all([

@@ -71,7 +71,8 @@ describe('after Swarmdeck is killed at any write', () => {
         next.setups.session(id).check(undefined)
         await eventually(() => expect(next.setups.get(id).notReady).toBeNull())
       } else expect([label, saved.places['m3']]).toEqual([label, { name: 'm3', address: '10.0.0.3' }])
-      if (saved.state !== 'done') expect([label, (await runSetup(next, id)).setup.state]).toEqual([label, 'done'])
+      if (saved.state !== 'done')
+        expect([label, (await runSetup(next, id)).setup.state]).toEqual([label, 'done'])
       expect([label, machines.describeSwarm('m1')]).toEqual([
         label,
         { nodes: ['m1 manager', 'm2 manager', 'm3 worker'], networks: [], services: [] },

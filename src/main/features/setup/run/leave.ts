@@ -31,7 +31,11 @@ export async function leave(context: RunContext, machine: MachineSpec): Promise<
 }
 
 /** Throws `swarm.locked` if Docker is locked and its swarm ID cannot be read from disk. */
-async function mayLeave(context: RunContext, machine: MachineSpec, membership: SwarmMembership): Promise<boolean> {
+async function mayLeave(
+  context: RunContext,
+  machine: MachineSpec,
+  membership: SwarmMembership,
+): Promise<boolean> {
   if (membership.state !== 'locked') return canForceLeave(membership, context.spec)
   const owner = await identifyLockedSwarm(context, machine)
   if (owner === 'untold') assertUnlocked(machine.name, membership)

@@ -21,7 +21,10 @@ export async function identifyLockedSwarm(
 }
 
 /** Returns null if there is no shell, root access or certificate. */
-async function readSwarmIdFromDisk({ tools, signal }: RunContext, { id }: MachineSpec): Promise<string | null> {
+async function readSwarmIdFromDisk(
+  { tools, signal }: RunContext,
+  { id }: MachineSpec,
+): Promise<string | null> {
   const host = tools.host(id)
   try {
     const rootDir = await dockerRootDir(await host.engine(signal), signal)

@@ -51,9 +51,7 @@ export function managerEngines({
 
 /** The manager that created the swarm is listed first. */
 export function joinedManagers(spec: RunSpec): readonly MachineSpec[] {
-  const joined = spec.machines.filter(
-    ({ id, role }) => role === 'manager' && spec.nodeIds[id] !== undefined,
-  )
+  const joined = spec.machines.filter(({ id, role }) => role === 'manager' && spec.nodeIds[id] !== undefined)
   const first = joined.find(({ id }) => id === spec.first)
   return [...(first === undefined ? [] : [first]), ...joined.filter((each) => each !== first)]
 }

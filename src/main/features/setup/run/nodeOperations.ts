@@ -34,9 +34,13 @@ export async function waitForNodes<T>(
     signal,
   })
   if (last.found !== null) return last.found
-  throw new AppError('timeout', `${options.describeTimeout(last.nodes)} after ${options.timeoutMs / 1000} s.`, {
-    hint: options.hint,
-  })
+  throw new AppError(
+    'timeout',
+    `${options.describeTimeout(last.nodes)} after ${options.timeoutMs / 1000} s.`,
+    {
+      hint: options.hint,
+    },
+  )
 }
 
 /** A demotion first waits for recently added managers to finish joining. */

@@ -4,7 +4,10 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { removeNode } from './nodeOperations.ts'
 import type { RunContext } from './stepHandler.ts'
 
-export function findOrphanedNodes(nodes: readonly SwarmNode[], ours: ReadonlySet<string>): readonly SwarmNode[] {
+export function findOrphanedNodes(
+  nodes: readonly SwarmNode[],
+  ours: ReadonlySet<string>,
+): readonly SwarmNode[] {
   return nodes.filter(
     ({ id, hostname, engineVersion, state }) =>
       hostname === '' && engineVersion === '' && state !== 'ready' && !ours.has(id),

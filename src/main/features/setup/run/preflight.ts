@@ -55,7 +55,10 @@ async function checkMachine(context: RunContext, machine: MachineSpec): Promise<
   const isPartial =
     membership.state === 'pending' || membership.state === 'error'
       ? isStarted && canForceLeave(membership, spec)
-      : !ours && isStarted && spec.first === machine.id && (await isPartiallyCreated(engine, membership, context.signal))
+      : !ours &&
+        isStarted &&
+        spec.first === machine.id &&
+        (await isPartiallyCreated(engine, membership, context.signal))
   if (membership.state !== 'inactive' && !ours && !isPartial) throw otherSwarmError(machine.name, membership)
   if (ours && membership.nodeId !== null) {
     context.updateSpec({ nodeIds: { ...context.spec.nodeIds, [machine.id]: membership.nodeId } })
@@ -89,7 +92,9 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
 }
 
 /** A daemon that is listed under two addresses would try to join itself. */
-function assertDistinctEngines(results: ReadonlyArray<{ machine: MachineSpec; membership: SwarmMembership }>): void {
+function assertDistinctEngines(
+  results: ReadonlyArray<{ machine: MachineSpec; membership: SwarmMembership }>,
+): void {
   const seen = new Map<string, string>()
   for (const { machine, membership } of results) {
     if (membership.engineId === '') continue

@@ -67,7 +67,9 @@ export async function findNodeEntries(
   machine: MachineSpec,
   manager: Engine,
 ): Promise<SwarmNode[]> {
-  const others = new Set(Object.entries(spec.nodeIds).flatMap(([machineId, id]) => (machineId === machine.id ? [] : [id])))
+  const others = new Set(
+    Object.entries(spec.nodeIds).flatMap(([machineId, id]) => (machineId === machine.id ? [] : [id])),
+  )
   const nodes = await listNodesWithRetry(manager, signal)
   const matchesAddress = ({ address, manager: managerStatus }: SwarmNode): boolean =>
     address === machine.address || managerStatus?.address.startsWith(`${machine.address}:`) === true

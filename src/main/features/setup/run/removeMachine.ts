@@ -106,8 +106,10 @@ export const checkSwarmUsage: StepHandler = {
       if (signal.aborted) throw error
       return 'Could not check, because no manager responded'
     }
-    if (names.length > 0) throw inUseError(`It runs ${formatNames(names, 'service')} that this setup did not create`)
-    if (otherNodes.length > 0) throw inUseError(`It has ${formatNames(otherNodes, 'node')} that this setup did not add`)
+    if (names.length > 0)
+      throw inUseError(`It runs ${formatNames(names, 'service')} that this setup did not create`)
+    if (otherNodes.length > 0)
+      throw inUseError(`It has ${formatNames(otherNodes, 'node')} that this setup did not add`)
     return 'The swarm is not in use'
   },
 }

@@ -51,7 +51,11 @@ export async function readNodeId(context: RunContext, machine: MachineSpec): Pro
  * a new cluster. Throws `swarm.quorumAtRisk` if a manager cannot be removed.
  * @param nodeId null if unknown
  */
-async function removeFromSwarm(context: RunContext, machine: MachineSpec, nodeId: string | null): Promise<void> {
+async function removeFromSwarm(
+  context: RunContext,
+  machine: MachineSpec,
+  nodeId: string | null,
+): Promise<void> {
   try {
     const manager = await managerEngine(context, machine.id)
     try {

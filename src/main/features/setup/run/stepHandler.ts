@@ -117,7 +117,9 @@ export function toStep(
         } catch (error) {
           if (stop.aborted && (handler.cancelable || error === stop.reason)) return { state: 'stopped' }
           const failure = timeout.aborted
-            ? new AppError('timeout', `${title}: timed out after ${handler.timeoutMs / 1000} s.`, { cause: error })
+            ? new AppError('timeout', `${title}: timed out after ${handler.timeoutMs / 1000} s.`, {
+                cause: error,
+              })
             : toAppError(machineId === null ? error : withMachineName(machineOf(context).name, error), title)
           if (onFailure === 'wait') throw failure
           return { state: 'failed', detail: failure.message, error: failure }

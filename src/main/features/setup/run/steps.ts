@@ -68,7 +68,10 @@ export function buildRemoveSteps(run: RunState): Step[] {
     )
   const workers = started.filter(({ role }) => role === 'worker')
   const managers = started.filter(({ role }) => role === 'manager')
-  const steps = [toStep(run, usageStep, checkSwarmUsage), ...workers.map((machine) => removalStep(machine, ['look']))]
+  const steps = [
+    toStep(run, usageStep, checkSwarmUsage),
+    ...workers.map((machine) => removalStep(machine, ['look'])),
+  ]
   let before = ['look', ...workers.map(({ id }) => `out:${id}`)]
   // Managers leave in reverse join order.
   const inOrder = [

@@ -9,7 +9,13 @@ import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { managerEngine } from './managerEngine.ts'
 import { removeOrphanedNodes } from './orphanedNodes.ts'
 import { waitForNodes } from './nodeOperations.ts'
-import { notReadyHint, repairOverlayNetworking, READY_TIMEOUT_MS, restartDocker, RESTART_BUDGET_MS } from './restartDocker.ts'
+import {
+  notReadyHint,
+  repairOverlayNetworking,
+  READY_TIMEOUT_MS,
+  restartDocker,
+  RESTART_BUDGET_MS,
+} from './restartDocker.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 import {
   isMtuProblem,
@@ -88,7 +94,9 @@ const notReadyError = (names: readonly string[]): AppError =>
 /** Returns hostnames by node ID. The test is a global service, so it runs only on active, ready nodes. */
 function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): ReadonlyMap<string, string> {
   const own = new Set(Object.values(nodeIds))
-  const schedulable = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
+  const schedulable = nodes.filter(
+    ({ state, availability }) => state === 'ready' && availability === 'active',
+  )
   const before = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
   return new Map(
     schedulable
@@ -125,13 +133,16 @@ async function verifyOverlay(
       signal,
     )
   const firstAttempt = await test(tools.gossipMs / 5)
-  if (firstAttempt.pairs.every((pair) => isWorking(pair) || isMtuProblem(pair))) return checkOverlayResult(firstAttempt, plan.names)
+  if (firstAttempt.pairs.every((pair) => isWorking(pair) || isMtuProblem(pair)))
+    return checkOverlayResult(firstAttempt, plan.names)
   const restartHints: string[] = []
   const restarted: string[] = []
   for (const machine of findIsolatedMachines(firstAttempt.pairs, spec)) {
     const { name } = machine
     if (context.mayStopTasks)
-      context.report(`Restarting Docker on ${name} because it did not discover the other nodes when it joined`)
+      context.report(
+        `Restarting Docker on ${name} because it did not discover the other nodes when it joined`,
+      )
     if (context.mayStopTasks && (await restartDocker(context, machine))) restarted.push(name)
     else
       restartHints.push(

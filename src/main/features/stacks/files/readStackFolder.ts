@@ -44,12 +44,21 @@ export async function readStackFolder(
 ): Promise<StackSource> {
   const absolutePath = resolve(expandPath(path))
   const stats = await stat(absolutePath).catch(() => null)
-  if (stats === null) throw invalidPathError(`${absolutePath} does not exist.`, 'Enter the full path of a folder or file.')
+  if (stats === null)
+    throw invalidPathError(`${absolutePath} does not exist.`, 'Enter the full path of a folder or file.')
   const isOneFile = stats.isFile()
   if (isOneFile && !yamlExtension.test(absolutePath))
-    throw invalidPathError(`${basename(absolutePath)} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
+    throw invalidPathError(
+      `${basename(absolutePath)} is not a Compose file.`,
+      'Choose a file that ends with .yml or .yaml.',
+    )
   const folder = await realpath(isOneFile ? dirname(absolutePath) : absolutePath)
-  const reader = new StackFileReader(folder, root === undefined ? folder : await realpath(root), index, signal)
+  const reader = new StackFileReader(
+    folder,
+    root === undefined ? folder : await realpath(root),
+    index,
+    signal,
+  )
   const compose = isOneFile
     ? [basename(absolutePath)]
     : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
@@ -229,8 +238,12 @@ class StackFileReader {
       const bytes = await file.readFile()
       this.#bytes += bytes.length
       if (this.#bytes > MAX_TOTAL_BYTES)
-        throw invalidPathError(`The files total more than ${formatPreciseBytes(MAX_TOTAL_BYTES)}.`, tooLargeHint)
-      if (this.#files.size >= MAX_FILES) throw invalidPathError(`There are more than ${MAX_FILES} files.`, tooLargeHint)
+        throw invalidPathError(
+          `The files total more than ${formatPreciseBytes(MAX_TOTAL_BYTES)}.`,
+          tooLargeHint,
+        )
+      if (this.#files.size >= MAX_FILES)
+        throw invalidPathError(`There are more than ${MAX_FILES} files.`, tooLargeHint)
       this.#files.set(path, stackFileOf(path, bytes))
     } finally {
       await file.close()

@@ -45,7 +45,10 @@ export class Catalogs {
   readonly #deps: CatalogDeps
   readonly #folder: string
   /** By file path. An entry is valid until the file's modification time changes. */
-  readonly #cache = new Map<string, { readonly changedAt: number; readonly read: Promise<LoadedCatalog | null> }>()
+  readonly #cache = new Map<
+    string,
+    { readonly changedAt: number; readonly read: Promise<LoadedCatalog | null> }
+  >()
   readonly #failures = new Map<string, string>()
   /** The time of the last background refresh attempt, by URL. */
   readonly #triedAt = new Map<string, number>()

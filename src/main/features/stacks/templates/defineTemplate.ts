@@ -3,7 +3,14 @@
 import type { z } from 'zod'
 import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
 import { generateValue } from './generateValue.ts'
-import { digestOf, summarizeCompose, type RenderedTemplate, type Origin, type Template, type RenderOptions } from './template.ts'
+import {
+  digestOf,
+  summarizeCompose,
+  type RenderedTemplate,
+  type Origin,
+  type Template,
+  type RenderOptions,
+} from './template.ts'
 
 export interface TemplateDefinition {
   readonly id: string

@@ -11,7 +11,13 @@ import {
 import { escapeDollars } from '../../../core/compose/load/envStatement.ts'
 import { generateValue } from './generateValue.ts'
 import { parseLenientToml } from './lenientToml.ts'
-import { digestOf, summarizeCompose, type RenderedTemplate, type Template, type RenderOptions } from './template.ts'
+import {
+  digestOf,
+  summarizeCompose,
+  type RenderedTemplate,
+  type Template,
+  type RenderOptions,
+} from './template.ts'
 
 export interface DokployFolder {
   readonly id: string
@@ -28,7 +34,9 @@ const scalars = z.record(z.string(), z.unknown()).transform((input) =>
   }),
 )
 const assignments = z.union([
-  z.array(z.union([value.transform((line) => [parseAssignment(line)]), scalars])).transform((each) => each.flat()),
+  z
+    .array(z.union([value.transform((line) => [parseAssignment(line)]), scalars]))
+    .transform((each) => each.flat()),
   scalars,
 ])
 const config = z.object({
@@ -198,7 +206,9 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
         // The template uses a placeholder domain, such as app.yourdomain.com.
         return text === first?.host ? domain : `${named.split('.')[0]}.${domain}`
       }
-      const resolvedVariables = Object.fromEntries(Object.keys(variables).map((name) => [name, resolve(name)]))
+      const resolvedVariables = Object.fromEntries(
+        Object.keys(variables).map((name) => [name, resolve(name)]),
+      )
       return {
         source: {
           files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }, ...files],

@@ -57,9 +57,20 @@ export async function fillTemplate(
     return free
   }
   const anyNode = node ?? nodes.find(({ role }) => role === 'manager')
-  const rendered = await template.render({ answers, previousValues, address: anyNode?.address ?? '', freePort }, signal)
+  const rendered = await template.render(
+    { answers, previousValues, address: anyNode?.address ?? '', freePort },
+    signal,
+  )
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const adapted = adaptStack(rendered.source, stack, {}, rendered.source.env, [], [answers.node], managers).source
+  const adapted = adaptStack(
+    rendered.source,
+    stack,
+    {},
+    rendered.source.env,
+    [],
+    [answers.node],
+    managers,
+  ).source
   const source = withSites(adapted, stack, rendered.sites, proxy)
   const storedFields = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
   // A stack from a repository is updated through its commits, so it needs no template origin.
@@ -74,7 +85,9 @@ export async function fillTemplate(
       digest: template.digest,
       answers: {
         ...answers,
-        values: Object.fromEntries(Object.entries(answers.values).filter(([name]) => storedFields.includes(name))),
+        values: Object.fromEntries(
+          Object.entries(answers.values).filter(([name]) => storedFields.includes(name)),
+        ),
       },
       compose: source.files.find(({ path }) => path === source.compose[0])?.text ?? '',
       files: Object.fromEntries(source.files.map(({ path, text }) => [path, digestOf(text)])),

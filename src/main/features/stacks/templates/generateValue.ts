@@ -22,7 +22,10 @@ export function generateValue(helper: string, { domain, freePort, values }: Gene
     case 'domain':
       return domain
     case 'password':
-      return Array.from({ length: length(16) }, () => passwordAlphabet[randomInt(passwordAlphabet.length)]).join('')
+      return Array.from(
+        { length: length(16) },
+        () => passwordAlphabet[randomInt(passwordAlphabet.length)],
+      ).join('')
     case 'base64':
       return randomBytes(length(32)).toString('base64')
     case 'hash':

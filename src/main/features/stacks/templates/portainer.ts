@@ -76,7 +76,9 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
   const valuesOf = ({ answers, previousValues }: RenderOptions): [string, string][] =>
     variables.map((each) => [
       each.name,
-      answers.values[each.name] || (each.preset ? '' : previousValues[toVariableName(each.name)]) || valueOf(each),
+      answers.values[each.name] ||
+        (each.preset ? '' : previousValues[toVariableName(each.name)]) ||
+        valueOf(each),
     ])
   if (type === 1) {
     const { compose, ports } = containerToCompose(

@@ -47,7 +47,10 @@ export interface Template {
   /** The service and container port of its page. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
   /** Errors: `git.*` or `input.invalid` if the template's repository cannot be read. */
-  readonly render: (options: RenderOptions, signal: AbortSignal) => RenderedTemplate | Promise<RenderedTemplate>
+  readonly render: (
+    options: RenderOptions,
+    signal: AbortSignal,
+  ) => RenderedTemplate | Promise<RenderedTemplate>
 }
 
 export const digestOf = (...values: readonly unknown[]): string =>
@@ -81,7 +84,11 @@ export function summarizeCompose(
   return {
     // A service that mounts the Docker socket needs a manager to use the Swarm API.
     place: volumeCount === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
-    creates: { services: Object.keys(services), volumes: volumeCount, secrets: Object.keys(secrets ?? {}).length },
+    creates: {
+      services: Object.keys(services),
+      volumes: volumeCount,
+      secrets: Object.keys(secrets ?? {}).length,
+    },
     secretFiles: new Map(
       Object.entries(secrets ?? {}).flatMap(([name, { file }]) =>
         file === undefined ? [] : [[name, file.replace(/^\.\//, '')]],

@@ -39,7 +39,12 @@ export interface TemplateLibrary {
 export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
   (await import('./builtIn/index.ts')).builtInTemplates
 
-export const createTemplateLibrary = ({ clusters, nodeLinks, catalogs, revisions }: TemplateLibraryDeps): TemplateLibrary => ({
+export const createTemplateLibrary = ({
+  clusters,
+  nodeLinks,
+  catalogs,
+  revisions,
+}: TemplateLibraryDeps): TemplateLibrary => ({
   find: async ({ catalogue, id }) => {
     const all =
       catalogue === ''

@@ -37,7 +37,13 @@ export async function upgradeTemplate(
         const ours = before.files.find(({ path }) => path === theirs.path)
         if (ours === undefined || digestOf(ours.text) === files[theirs.path]) return theirs
         if (theirs.path !== created.compose[0]) return ours
-        const text = await mergeFiles(ours, { text: compose }, theirs, folder, createGitRunner(folder, git, signal))
+        const text = await mergeFiles(
+          ours,
+          { text: compose },
+          theirs,
+          folder,
+          createGitRunner(folder, git, signal),
+        )
         return { ...theirs, text }
       }),
     )
@@ -48,7 +54,9 @@ export async function upgradeTemplate(
       ...before,
       files: [...next, ...added],
       // Unchanged variables are inherited in the main process.
-      env: Object.fromEntries(Object.entries(created.env).filter(([name, value]) => previousValues[name] !== value)),
+      env: Object.fromEntries(
+        Object.entries(created.env).filter(([name, value]) => previousValues[name] !== value),
+      ),
       ...(created.template === undefined ? {} : { template: created.template }),
     }
   } finally {

@@ -104,7 +104,11 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
 }
 
 /** Returns the job's newest task on each node. */
-export async function readJobTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<JobTask[]> {
+export async function readJobTasks(
+  engine: Engine,
+  serviceId: string,
+  signal: AbortSignal,
+): Promise<JobTask[]> {
   const about = 'the tasks of the share test'
   const response = await engineRequest(
     engine,

@@ -5,7 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { share } from '../../../../shared/model/share.ts'
-import { mountPoint, describeOutcome, portOf, parsePortOutput, parseShareOutput, shareScript } from './testScript.ts'
+import {
+  mountPoint,
+  describeOutcome,
+  portOf,
+  parsePortOutput,
+  parseShareOutput,
+  shareScript,
+} from './testScript.ts'
 
 const nfs = share.parse({ kind: 'nfs', server: '10.0.0.5', path: '/srv/data' })
 let folder = ''

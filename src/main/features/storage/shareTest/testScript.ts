@@ -36,7 +36,8 @@ export function parsePortOutput(output: string): PortResult {
   if (message === undefined) return { kind: /^port open/m.test(output) ? 'open' : 'unknown' }
   if (/timed out/i.test(message)) return { kind: 'closed', outcome: 'silent', message }
   if (/no route|unreachable/i.test(message)) return { kind: 'closed', outcome: 'unreachable', message }
-  if (/bad address|not known|resolve/i.test(message)) return { kind: 'closed', outcome: 'no-such-server', message }
+  if (/bad address|not known|resolve/i.test(message))
+    return { kind: 'closed', outcome: 'no-such-server', message }
   if (/refused/i.test(message)) return { kind: 'closed', outcome: 'refused', message }
   return { kind: 'unknown' }
 }
@@ -111,7 +112,8 @@ export function parseShareOutput(output: string, exitCode: number | null): Share
   }
   const large = seconds('large')[0] ?? clock('large')
   const smallTotal = clock('small')
-  const median = small[Math.trunc(small.length / 2)] ?? (smallTotal === undefined ? undefined : smallTotal / 5)
+  const median =
+    small[Math.trunc(small.length / 2)] ?? (smallTotal === undefined ? undefined : smallTotal / 5)
   return {
     outcome: outcomeOf(exitCode ?? 0),
     message,

@@ -80,7 +80,10 @@ export async function* testShare(
           : 'The node is not ready'
       const blank = { engine: null, writeBytesPerSecond: null, latencyMs: null }
       const line = { nodeId: node.id, hostname: node.hostname, plain, ...blank }
-      return [node.id, { ...line, state: isEligible ? 'waiting' : 'done', outcome: isEligible ? null : 'not-tried' }]
+      return [
+        node.id,
+        { ...line, state: isEligible ? 'waiting' : 'done', outcome: isEligible ? null : 'not-tried' },
+      ]
     }),
   )
   const set = (nodeId: string, change: Partial<ShareTestLine>): void => {
@@ -122,7 +125,10 @@ export async function* testShare(
     image,
     script: part.script,
     volume: part.volume,
-    excludedNodes: [...excluded, ...eligible.map(({ id }) => id).filter((id) => !pendingNodes().includes(id))],
+    excludedNodes: [
+      ...excluded,
+      ...eligible.map(({ id }) => id).filter((id) => !pendingNodes().includes(id)),
+    ],
     registryAuth,
   })
   let registryAuth: string | null = null
@@ -137,7 +143,9 @@ export async function* testShare(
     const serviceId = await createJob(engine, testJob, signal)
     const unfinished = new Map(pendingNodes().map((id) => [id, { state: '', since: Date.now() }]))
     while (!signal.aborted) {
-      const tasks = new Map((await readJobTasks(engine, serviceId, signal)).map((task) => [task.nodeId, task]))
+      const tasks = new Map(
+        (await readJobTasks(engine, serviceId, signal)).map((task) => [task.nodeId, task]),
+      )
       for (const [id, { state, since }] of unfinished) {
         const task = tasks.get(id)
         const unchangedSince = task === undefined || task.state === state ? since : Date.now()
@@ -277,9 +285,14 @@ export async function* testShare(
     try {
       await removeJobs(engine, { testId }, timeout)
     } catch (error) {
-      leftovers.push(`The test services could not be removed: ${toAppError(error, 'removing the test').message}`)
+      leftovers.push(
+        `The test services could not be removed: ${toAppError(error, 'removing the test').message}`,
+      )
     }
-    return [...leftovers, ...(await removeFromNodes(tools, nodes, testId, LEFTOVER_AGE_MS, signal.aborted ? 4 : 1, timeout))]
+    return [
+      ...leftovers,
+      ...(await removeFromNodes(tools, nodes, testId, LEFTOVER_AGE_MS, signal.aborted ? 4 : 1, timeout)),
+    ]
   }
 }
 

@@ -55,7 +55,8 @@ async function requestStat({ engine, id, name }: TaskContainer, path: string, si
   }
   // Drain the response so that its connection can be reused.
   if (response instanceof Readable) response.resume()
-  const headers = typeof response === 'object' && response !== null && 'headers' in response ? response.headers : null
+  const headers =
+    typeof response === 'object' && response !== null && 'headers' in response ? response.headers : null
   const stat = statHeader.safeParse(headers).data?.['x-docker-container-path-stat'] ?? ''
   const text = Buffer.from(stat, 'base64').toString('utf8')
   return pathStat.parse(JSON.parse(text || 'null'))

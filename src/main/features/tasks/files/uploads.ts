@@ -50,9 +50,13 @@ export class Uploads {
   ): Promise<{ readonly id: string | null; readonly existing: string[] }> {
     const { folder, files, replace } = options
     if (files.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_TRANSFER_BYTES)
-      throw new AppError('input.invalid', `A single upload is limited to ${MAX_TRANSFER_BYTES / 2 ** 30} GiB.`, {
-        hint: `Copy the files with this command on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
-      })
+      throw new AppError(
+        'input.invalid',
+        `A single upload is limited to ${MAX_TRANSFER_BYTES / 2 ** 30} GiB.`,
+        {
+          hint: `Copy the files with this command on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
+        },
+      )
     const { files: entries, self, hasShell } = await listFolder(container, folder, signal)
     const known = new Map(entries.map((each) => [each.name, each]))
     const topLevel = new Map(files.map(({ name }) => [firstSegmentOf(name), name.includes('/')]))
@@ -144,14 +148,18 @@ async function write(job: WriteJob, signal: AbortSignal): Promise<void> {
   const { container, folder, files, tempPrefix } = job
   const { engine, id } = container
   const topLevel = [...new Set(files.map(({ name }) => firstSegmentOf(name)))]
-  const tempNames = new Map(topLevel.map((name, index) => [name, tempPrefix === null ? name : `${tempPrefix}${index}`]))
+  const tempNames = new Map(
+    topLevel.map((name, index) => [name, tempPrefix === null ? name : `${tempPrefix}${index}`]),
+  )
   try {
     await putArchive(container, folder, entriesOf(job, tempNames), signal)
     if (tempPrefix === null) return
     const { uid, gid } = job.owner
     // Move in batches to stay below the argument limit.
     for (let index = 0; index < topLevel.length; index += 200) {
-      const pairs = topLevel.slice(index, index + 200).flatMap((name) => [`./${tempNames.get(name) ?? ''}`, `./${name}`])
+      const pairs = topLevel
+        .slice(index, index + 200)
+        .flatMap((name) => [`./${tempNames.get(name) ?? ''}`, `./${name}`])
       const command = ['sh', '-c', moveScript, 'sh', folder, `${uid}:${gid}`, ...pairs]
       const { code, stderr } = await execInContainer(engine, id, command, { signal, user: '0' })
       if (code !== 0) throw moveFailedError(stderr)
@@ -205,7 +213,11 @@ function* entriesOf(
   }
 }
 
-async function removeTempFiles({ engine, id }: TaskContainer, folder: string, tempPrefix: string): Promise<void> {
+async function removeTempFiles(
+  { engine, id }: TaskContainer,
+  folder: string,
+  tempPrefix: string,
+): Promise<void> {
   await execInContainer(engine, id, ['sh', '-c', 'cd "$1" && rm -rf "./$2"*', 'sh', folder, tempPrefix], {
     signal: AbortSignal.timeout(CLEANUP_TIMEOUT_MS),
     user: '0',
@@ -286,7 +298,8 @@ export class UploadBuffer {
     this.#chunks.push(bytes)
     this.#length += bytes.length
     this.#wake()
-    if (this.#length > MAX_BUFFERED_BYTES) await new Promise<void>((resolve) => this.#blockedWriters.push(resolve))
+    if (this.#length > MAX_BUFFERED_BYTES)
+      await new Promise<void>((resolve) => this.#blockedWriters.push(resolve))
     if (this.#error !== null) throw this.#error
   }
 

@@ -135,7 +135,10 @@ async function buildAndDeploy(
   const connectionId = await resolveConnection(request)
   const source = { url: github_url, ref: branch, path: folder }
   const buildSource = { ...source, ref: commit ?? branch }
-  const found = await client.apps.look({ ...buildSource, type: app_type, port, version, build, start }, { signal })
+  const found = await client.apps.look(
+    { ...buildSource, type: app_type, port, version, build, start },
+    { signal },
+  )
   const input = parseInput(action, {
     kind: 'app.deploy',
     app: app_name,

@@ -140,7 +140,8 @@ export const remove: Handler = {
     if (requestedNode?.error) throw AppError.fromData(requestedNode.error)
     if (locations.length === 0) {
       const unreachable = nodes.filter(({ state }) => state === 'failed').map(({ hostname }) => hostname)
-      const caveat = unreachable.length === 0 ? '' : ` (unreachable nodes were not checked: ${unreachable.join(', ')})`
+      const caveat =
+        unreachable.length === 0 ? '' : ` (unreachable nodes were not checked: ${unreachable.join(', ')})`
       throw new AppError('engine.notFound', `No node has a volume named ${name}${caveat}.`)
     }
     const targets = locations.map(({ nodeId }) => ({ node: nodeId, name }))

@@ -61,7 +61,9 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
           <div className={classes.checks}>
             <StatusLabel status="warn">
               Swarmdeck is not connected to{' '}
-              {disconnected.length > 3 ? `${disconnected.length} nodes` : formatList(disconnected.map(({ hostname }) => hostname))}
+              {disconnected.length > 3
+                ? `${disconnected.length} nodes`
+                : formatList(disconnected.map(({ hostname }) => hostname))}
             </StatusLabel>
             <p className={classes.faint}>They do not get the image, so no task starts there.</p>
             <div>

@@ -134,13 +134,17 @@ export function DetectedPanel({ plan, saving, planError, edits, errors, onChange
               disabled={isEdited}
             />
           )}
-          {planError !== null && errorFor(planError.field ?? '') === undefined && <ErrorNotice error={planError} />}
+          {planError !== null && errorFor(planError.field ?? '') === undefined && (
+            <ErrorNotice error={planError} />
+          )}
           <VariablesEditor plan={plan} edits={edits} errors={errors} onChange={onChange} />
           {buildSecrets.length > 0 && (
             <div className={classes.variables} role="group" aria-label="Build secrets">
               <h3>
                 Build secrets{' '}
-                <span className={classes.faint}>used by the Dockerfile, not stored in the image. {storageNote}</span>
+                <span className={classes.faint}>
+                  used by the Dockerfile, not stored in the image. {storageNote}
+                </span>
               </h3>
               {buildSecrets.map((name) => (
                 <div key={name} className={classes.variable}>

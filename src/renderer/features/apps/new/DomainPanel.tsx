@@ -125,7 +125,8 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
   const isDomain = debouncedDomain === domain && domain !== '' && domainName.safeParse(domain).success
   const dns = useQuery({
     queryKey: ['dns', connection.id, debouncedDomain],
-    queryFn: ({ signal }) => client.apps.dns({ connectionId: connection.id, domain: debouncedDomain }, { signal }),
+    queryFn: ({ signal }) =>
+      client.apps.dns({ connectionId: connection.id, domain: debouncedDomain }, { signal }),
     enabled: isDomain,
     // Poll so that a newly created record shows up.
     refetchInterval: 15_000,
@@ -139,7 +140,9 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
     return (
       <StatusLabel status="ok">
         DNS points to{' '}
-        {matchingNodes.length > 3 ? `${matchingNodes.length} nodes` : formatList(matchingNodes.map(({ hostname }) => hostname))}
+        {matchingNodes.length > 3
+          ? `${matchingNodes.length} nodes`
+          : formatList(matchingNodes.map(({ hostname }) => hostname))}
       </StatusLabel>
     )
   const targetNode = nodes.find(({ hostname }) => entry === null || hostname === entry)

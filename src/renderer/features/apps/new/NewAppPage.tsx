@@ -94,7 +94,17 @@ export function NewAppPage() {
     () =>
       found === null || plan === null
         ? null
-        : toDeployAction({ found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile }),
+        : toDeployAction({
+            found,
+            plan,
+            edits,
+            name,
+            domain,
+            secretNames,
+            proxy,
+            hasCommits,
+            saveDockerfile,
+          }),
     // `proxy` is a new object on every render, so depend on `proxyKey` instead.
     // oxlint-disable-next-line react/exhaustive-deps
     [found, plan, edits, name, domain, secretNames, proxyKey, hasCommits, saveDockerfile],

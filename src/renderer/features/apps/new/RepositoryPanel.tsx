@@ -112,7 +112,8 @@ function UrlCredentialsNotice({ login, onSaved }: UrlCredentialsNoticeProps) {
         </Button>
       }
     >
-      Saved credentials are used for all repositories on that server and are never sent to the swarm. {storageNote}
+      Saved credentials are used for all repositories on that server and are never sent to the swarm.{' '}
+      {storageNote}
       {save.error !== null && <ErrorNotice error={errorData(save.error)} />}
     </AttentionNotice>
   )

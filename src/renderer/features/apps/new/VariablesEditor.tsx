@@ -34,7 +34,9 @@ export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEdit
     if (old === undefined) return
     if (isDetected(index)) return onChange({ named: { ...named, [old.name]: next } })
     const at = index - (shown.length - added.length)
-    onChange({ added: added.flatMap((each, position) => (position !== at ? [each] : next === null ? [] : [next])) })
+    onChange({
+      added: added.flatMap((each, position) => (position !== at ? [each] : next === null ? [] : [next])),
+    })
   }
   const omittedCount = Object.values(named).filter((each) => each === null).length
   return (

@@ -2,7 +2,13 @@
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/parseDockerfile.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import type { AppPlan, AppSource, AppType, AppOverrides, RepositoryRefs } from '../../../../shared/model/app.ts'
+import type {
+  AppPlan,
+  AppSource,
+  AppType,
+  AppOverrides,
+  RepositoryRefs,
+} from '../../../../shared/model/app.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
@@ -129,7 +135,10 @@ export function toPlanOverrides({ type, version, port, build, start }: Edits): A
 }
 
 /** Returns the detected variables with edits applied, followed by the added ones. */
-export const getVariables = ({ variables }: Pick<AppPlan, 'variables'>, edits: Edits): readonly Variable[] => [
+export const getVariables = (
+  { variables }: Pick<AppPlan, 'variables'>,
+  edits: Edits,
+): readonly Variable[] => [
   ...variables.flatMap(({ name, value }): Variable[] => {
     const changed = edits.named?.[name]
     return changed === null ? [] : [changed ?? { name, kind: 'value', value }]
@@ -138,8 +147,11 @@ export const getVariables = ({ variables }: Pick<AppPlan, 'variables'>, edits: E
 ]
 
 /** Defaults to one volume for each detected data folder. */
-export const getVolumes = ({ data }: Pick<AppPlan, 'data'>, edits: Edits, app: string): readonly VolumeRow[] =>
-  edits.volumes ?? volumesFor(app, data?.paths ?? [])
+export const getVolumes = (
+  { data }: Pick<AppPlan, 'data'>,
+  edits: Edits,
+  app: string,
+): readonly VolumeRow[] => edits.volumes ?? volumesFor(app, data?.paths ?? [])
 
 /** Follows the `_FILE` convention that official images use for secrets. */
 export const fileVariable = (name: string): string => `${name}_FILE`
@@ -304,7 +316,8 @@ export function findFormProblem({
     return { text, variables: emptyVariables }
   }
   const publicSecret = variables.find(({ name: each, kind }) => kind !== 'value' && isClientVariable(each))
-  if (publicSecret !== undefined) return problem(`${publicSecret.name} is embedded in public pages, so it cannot be a secret`)
+  if (publicSecret !== undefined)
+    return problem(`${publicSecret.name} is embedded in public pages, so it cannot be a secret`)
   const secret = findBuildSecrets(dockerfile).find((each) => !edits.buildSecrets?.[each])
   if (secret !== undefined) return problem(`The build secret ${secret} has no value`)
   if (proxy?.email === '') return problem('Let’s Encrypt needs an email address')

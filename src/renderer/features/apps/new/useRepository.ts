@@ -10,7 +10,9 @@ import { isCompleteUrl } from './newApp.ts'
 
 const DEBOUNCE_MS = 600
 
-export type RepositoryInspection = Awaited<ReturnType<Client['apps']['look']>> & { readonly source: AppSource }
+export type RepositoryInspection = Awaited<ReturnType<Client['apps']['look']>> & {
+  readonly source: AppSource
+}
 
 export interface Repository {
   /** The last result, which is kept while the next one loads. */

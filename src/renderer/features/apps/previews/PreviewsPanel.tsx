@@ -3,7 +3,12 @@ import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { isAutomatic, originOf, readPreviewSettings, previewsOf } from '../../../../shared/apps/appPreviews.ts'
+import {
+  isAutomatic,
+  originOf,
+  readPreviewSettings,
+  previewsOf,
+} from '../../../../shared/apps/appPreviews.ts'
 import { appsOf } from '../../../../shared/apps/appRecord.ts'
 import type { App } from '../../../../shared/model/app.ts'
 import type { PreviewMark, PreviewSettings } from '../../../../shared/model/appPreview.ts'
@@ -82,7 +87,9 @@ function Previews({ app, service }: PreviewsPanelProps) {
             origin: originOf(action.preview),
             why: detail,
             isLinked: true,
-            ...(state === 'running' ? ({ status: 'busy', word: 'Building' } as const) : missingStateLabels.failed),
+            ...(state === 'running'
+              ? ({ status: 'busy', word: 'Building' } as const)
+              : missingStateLabels.failed),
           },
         ]
       : [],
@@ -158,7 +165,8 @@ function Previews({ app, service }: PreviewsPanelProps) {
         </p>
       ))}
       <p className={classes.note}>
-        {others.length > MAX_PENDING_ROWS && `${others.length - MAX_PENDING_ROWS} more branches have no preview. `}
+        {others.length > MAX_PENDING_ROWS &&
+          `${others.length - MAX_PENDING_ROWS} more branches have no preview. `}
         {describeSettings(settings)}
       </p>
     </Panel>

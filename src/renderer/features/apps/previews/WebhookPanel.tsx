@@ -8,7 +8,14 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import classes from '../Apps.module.css'
-import { CopyableText, LastDelivery, openWebhook, urlOf, useWebhook, useWebhookBlock } from './WebhookDialog.tsx'
+import {
+  CopyableText,
+  LastDelivery,
+  openWebhook,
+  urlOf,
+  useWebhook,
+  useWebhookBlock,
+} from './WebhookDialog.tsx'
 
 export function WebhookPanel({ app }: { readonly app: App }) {
   const target = { connectionId: useConnectionId(), repository: app.source.url }

@@ -155,6 +155,7 @@ export function readInit(form: InitForm): Validated<ActionInput> {
     ...(form.subnetSize === '' ? {} : { subnetSize: Number(form.subnetSize) }),
   }
   return validateAction(input, {
-    defaultAddrPool: invalidPool && `${invalidPool} is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.`,
+    defaultAddrPool:
+      invalidPool && `${invalidPool} is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.`,
   })
 }

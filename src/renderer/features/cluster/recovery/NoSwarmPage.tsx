@@ -201,7 +201,9 @@ export const emptyJoin: JoinForm = {
 }
 
 /** Parses `docker swarm join --token TOKEN ADDRESS`. Returns null for any other text. */
-export function parseJoinCommand(pasted: string): { readonly joinToken: string; readonly managers: string } | null {
+export function parseJoinCommand(
+  pasted: string,
+): { readonly joinToken: string; readonly managers: string } | null {
   const match = /\bswarm\s+join\b.*?--token[\s=]+(\S+)\s+(\S+)/s.exec(pasted.replaceAll('\\\n', ' '))
   const [, joinToken, managers] = match ?? []
   return joinToken === undefined || managers === undefined ? null : { joinToken, managers }

@@ -12,7 +12,12 @@ import { useCluster } from '../../../api/cluster.ts'
 const at = '2026-01-01T10:00:00.000Z'
 const error = new AppError('ssh.unreachable', 'No answer from 10.20.0.11.').toData()
 const down: LinkState = { state: 'failed', since: at, lastLiveAt: at, nextTryAt: at, error }
-const reconnecting = (attempt: number): LinkState => ({ ...down, state: 'reconnecting', lastLiveAt: at, attempt })
+const reconnecting = (attempt: number): LinkState => ({
+  ...down,
+  state: 'reconnecting',
+  lastLiveAt: at,
+  attempt,
+})
 const saved = connection({
   endpoint: {
     kind: 'ssh',
@@ -32,7 +37,10 @@ const BeforeFirstLoad = () => <ClusterPlaceholder picture={useCluster()} />
 const AfterDisconnect = () => <ConnectionBanner picture={useCluster()} />
 
 it('lists the other managers if the first connection attempt fails', async () => {
-  renderCluster(<BeforeFirstLoad />, { answers, snapshot: { connection: saved, link: down, synced: false, live: false } })
+  renderCluster(<BeforeFirstLoad />, {
+    answers,
+    snapshot: { connection: saved, link: down, synced: false, live: false },
+  })
   await userEvent.click(await screen.findByRole('button', { name: 'Connect to node2…' }))
   expect(await screen.findByRole('textbox', { name: 'Host' })).toHaveValue('10.20.0.12')
   expect(screen.queryByRole('button', { name: 'Connect to node1…', hidden: true })).toBeNull()

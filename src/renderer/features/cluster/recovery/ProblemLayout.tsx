@@ -18,7 +18,14 @@ export interface ProblemLayoutProps {
   readonly children: ReactNode
 }
 
-export function ProblemLayout({ connection, status, title, description, onRefresh, children }: ProblemLayoutProps) {
+export function ProblemLayout({
+  connection,
+  status,
+  title,
+  description,
+  onRefresh,
+  children,
+}: ProblemLayoutProps) {
   const dialogs = useConnectionDialogs()
   const [isRefreshing, setRefreshing] = useState(false)
   const refresh = async () => {

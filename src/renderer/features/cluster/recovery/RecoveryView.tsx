@@ -70,7 +70,10 @@ export function RecoveryView({ connection, onRefresh, isKnownLost = true, proble
 }
 
 /** @param quorum null while it is not known */
-function quorumHeader(name: string, quorum: boolean | null): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> {
+function quorumHeader(
+  name: string,
+  quorum: boolean | null,
+): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> {
   if (quorum === null) {
     return {
       status: 'busy',
@@ -82,19 +85,22 @@ function quorumHeader(name: string, quorum: boolean | null): Pick<ProblemLayoutP
     ? {
         status: 'ok',
         title: `${name} has quorum`,
-        description: 'A majority of the managers is up, so the swarm accepts changes and replaces failed tasks.',
+        description:
+          'A majority of the managers is up, so the swarm accepts changes and replaces failed tasks.',
       }
     : {
         status: 'bad',
         title: `${name} has lost quorum`,
-        description: 'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
+        description:
+          'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
       }
 }
 
 const errorHeader = (name: string): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> => ({
   status: 'bad',
   title: `${name} cannot be shown`,
-  description: 'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
+  description:
+    'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
 })
 
 function Managers({

@@ -5,9 +5,13 @@ import type { Connection } from '../../../../shared/model/connection.ts'
  * uses the host's first address. Returns an empty string if there is no candidate.
  * @param hostAddresses most likely first, or empty if unknown
  */
-export function suggestAdvertiseAddress({ endpoint }: Pick<Connection, 'endpoint'>, hostAddresses: readonly string[]): string {
+export function suggestAdvertiseAddress(
+  { endpoint }: Pick<Connection, 'endpoint'>,
+  hostAddresses: readonly string[],
+): string {
   const connectionHost = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
-  if (hostAddresses.length > 0) return hostAddresses.includes(connectionHost) ? connectionHost : (hostAddresses[0] ?? '')
+  if (hostAddresses.length > 0)
+    return hostAddresses.includes(connectionHost) ? connectionHost : (hostAddresses[0] ?? '')
   return isAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
 }
 

@@ -68,13 +68,19 @@ describe('a server that is not in a swarm', () => {
     expect(await accessibilityFindings()).toEqual([])
     await confirm('Create swarm')
     await waitFor(() =>
-      expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.init', advertiseAddr: '10.20.0.11' } }]),
+      expect(runInputs(view)).toMatchObject([
+        { action: { kind: 'swarm.init', advertiseAddr: '10.20.0.11' } },
+      ]),
     )
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
 
   it('suggests the addresses of the host without overwriting user input', async () => {
-    show('swarm.none', { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] }, { endpoint: sshEndpoint('node1') })
+    show(
+      'swarm.none',
+      { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] },
+      { endpoint: sshEndpoint('node1') },
+    )
     await press('Create a swarm…')
     const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     await waitFor(() => expect(field).toHaveValue('10.0.0.5'))
@@ -190,7 +196,9 @@ describe('a worker', () => {
     const view = show('swarm.notManager', { 'swarm.recovery': () => recovery({ managers }) })
     await press('Leave swarm…')
     await confirm('Go on')
-    await waitFor(() => expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]))
+    await waitFor(() =>
+      expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]),
+    )
   })
 
   it('shows an error if its managers cannot be loaded', async () => {

@@ -70,7 +70,9 @@ describe('creating a swarm', () => {
     [{ subnetSize: '99' }, 'subnetSize', 'At most 32.'],
   ])('rejects %o with a field error', (overrides, field, reason) => {
     const result = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...overrides })
-    expect(result.errors?.[field]).toEqual(typeof reason === 'string' ? reason : expect.stringMatching(reason))
+    expect(result.errors?.[field]).toEqual(
+      typeof reason === 'string' ? reason : expect.stringMatching(reason),
+    )
   })
 })
 

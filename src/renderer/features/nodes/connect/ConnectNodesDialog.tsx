@@ -80,7 +80,9 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
           </fieldset>
         )}
         <div className={`${dialog.foot} ${classes.foot}`}>
-          <span className={dialog.note}>{needsCredentials ? describeSecretStorage(app.data?.secrets ?? null) : ''}</span>
+          <span className={dialog.note}>
+            {needsCredentials ? describeSecretStorage(app.data?.secrets ?? null) : ''}
+          </span>
           <Button variant={isDone ? 'filled' : 'default'} size="md" onClick={onClose}>
             Close
           </Button>
@@ -119,7 +121,9 @@ function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
         <span>{isUnconnected ? address : link.address}</span>
       </div>
       <div className={classes.state} role="status">
-        <StatusLabel status={status.status}>{status.word === 'Ready' ? 'Connected' : status.word}</StatusLabel>
+        <StatusLabel status={status.status}>
+          {status.word === 'Ready' ? 'Connected' : status.word}
+        </StatusLabel>
         {detail !== null && <p>{detail}</p>}
       </div>
       {isUnconnected && (

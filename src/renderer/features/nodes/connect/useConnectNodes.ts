@@ -85,12 +85,15 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   )
   const trusted = new Set(comparison.trusted.map(({ key }) => key.fingerprint))
   const ready = rows.filter(
-    ({ link, key }) => !isReady(link) && !isInProgress(link) && (key === null || trusted.has(key.fingerprint)),
+    ({ link, key }) =>
+      !isReady(link) && !isInProgress(link) && (key === null || trusted.has(key.fingerprint)),
   )
-  const getNodeLogin = (row: ConnectRow): HopForm => nodeLogins.get(row.link.nodeId) ?? nodeLogin(row, defaultLogin(connection))
+  const getNodeLogin = (row: ConnectRow): HopForm =>
+    nodeLogins.get(row.link.nodeId) ?? nodeLogin(row, defaultLogin(connection))
 
   /** Flags invalid fields and returns null if there are any. */
-  const prepareRequests = (): readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
+  const prepareRequests = ():
+    readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
     const fieldErrors: Record<string, FieldErrors> = {}
     const requests = ready.flatMap((row) => {
       const node = row.link.nodeId

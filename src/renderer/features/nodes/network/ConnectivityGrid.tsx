@@ -33,7 +33,15 @@ export interface ConnectivityGridProps {
 
 const MAX_FULL_SIZE_NODES = 12
 
-export function ConnectivityGrid({ label, ids, names, notes, cells, selected, onSelect }: ConnectivityGridProps) {
+export function ConnectivityGrid({
+  label,
+  ids,
+  names,
+  notes,
+  cells,
+  selected,
+  onSelect,
+}: ConnectivityGridProps) {
   const isSmall = ids.length > MAX_FULL_SIZE_NODES
   const [tabbed, setTabbed] = useState<string | null>(null)
   const first = ids[1] === undefined ? null : `${ids[0]}>${ids[1]}`

@@ -166,7 +166,8 @@ function Result({ state, test }: ResultProps) {
             onSelect={(pair) => setChosen(pair === selected ? null : pair)}
           />
           <p className={classes.legend}>
-            {testedPorts.length > 1 && (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
+            {testedPorts.length > 1 &&
+              (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
             {testedPorts.map(({ port, label, purpose }) => (
               <span key={port}>
                 <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {purpose}

@@ -91,7 +91,13 @@ function Ports({ cell, test }: Omit<NodePairDetailsProps, 'names'>) {
   )
 }
 
-function BrokenRouteDetails({ route, names }: { readonly route: BrokenRoute; readonly names: ReadonlyMap<string, string> }) {
+function BrokenRouteDetails({
+  route,
+  names,
+}: {
+  readonly route: BrokenRoute
+  readonly names: ReadonlyMap<string, string>
+}) {
   return (
     <section className={classes.broken} aria-label={formatPort(route.label)}>
       <p>{route.reason}</p>
@@ -108,7 +114,12 @@ function BrokenRouteDetails({ route, names }: { readonly route: BrokenRoute; rea
         </>
       )}
       {route.remedies.map((remedy) => (
-        <OpenPortForm key={remedy.id} remedy={remedy} port={route.label} name={names.get(remedy.machineId) ?? ''} />
+        <OpenPortForm
+          key={remedy.id}
+          remedy={remedy}
+          port={route.label}
+          name={names.get(remedy.machineId) ?? ''}
+        />
       ))}
     </section>
   )

@@ -11,7 +11,11 @@ import { formatCount, formatList } from '../../../ui/format.ts'
 import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 
 /** In the order of a cell's squares. */
-export const ports: readonly { readonly port: ReachPort; readonly label: string; readonly purpose: string }[] = [
+export const ports: readonly {
+  readonly port: ReachPort
+  readonly label: string
+  readonly purpose: string
+}[] = [
   { port: 'manage', label: '2377 tcp', purpose: 'manage' },
   { port: 'gossipTcp', label: '7946 tcp', purpose: 'gossip' },
   { port: 'gossipUdp', label: '7946 udp', purpose: 'gossip' },
@@ -79,7 +83,9 @@ function stateOf(tested: readonly PortState[], isBroken: boolean, isUntested: bo
 
 function textOf(state: CellState, blocked: readonly BrokenRoute[], latency: number | null): string {
   if (state === 'blocked')
-    return blocked.length === 1 ? (blocked[0]?.label.replace('/', ' ') ?? '') : `${blocked.length} ports blocked`
+    return blocked.length === 1
+      ? (blocked[0]?.label.replace('/', ' ') ?? '')
+      : `${blocked.length} ports blocked`
   if (state !== 'open') return 'not tested'
   if (latency === null) return 'open'
   return `${latency < 10 ? latency.toFixed(1) : Math.round(latency)} ms`
@@ -102,7 +108,10 @@ export function summarizeTest(test: NetworkTest): TestSummary {
     const lead = tested === 1 ? 'The direction is open.' : `All ${formatCount(tested)} directions are open.`
     return { lead, broken: [], rest: '' }
   }
-  const shown = [...new Map(test.broken.map((route) => [pairOf(route), route])).values()].slice(0, MAX_NAMED_ROUTES)
+  const shown = [...new Map(test.broken.map((route) => [pairOf(route), route])).values()].slice(
+    0,
+    MAX_NAMED_ROUTES,
+  )
   const remaining = count - shown.length
   const lose = shown.length === 1 && remaining === 0 ? 'loses' : 'lose'
   const isOverlay = test.broken.every(({ port }) => port === 'data')

@@ -51,7 +51,10 @@ export function CreateServicePage() {
     if ('errors' in result || Object.keys(errors).length > 0)
       return {
         draft: null,
-        missing: describeMissingFields({ ...errors, ...('errors' in result ? result.errors : {}) }, form.values),
+        missing: describeMissingFields(
+          { ...errors, ...('errors' in result ? result.errors : {}) },
+          form.values,
+        ),
       }
     return { draft: { ...result.draft, settings: [...changes] }, missing: '' }
   }, [form.values, names])
@@ -70,7 +73,10 @@ export function CreateServicePage() {
   })
   const create = useMutation({
     mutationFn: (submitted: ServiceDraft) =>
-      client.actions.run({ connectionId: connection.id, action: { kind: 'service.create', draft: submitted } }),
+      client.actions.run({
+        connectionId: connection.id,
+        action: { kind: 'service.create', draft: submitted },
+      }),
     onSuccess: (_, submitted) => void navigate(address.service(connection.id, submitted.name)),
     // If someone took the name after the service list was loaded, also show the error on the field.
     onError: (error) => {

@@ -8,7 +8,11 @@ import { Link, useNavigate, useParams } from 'react-router'
 import { commandLine, type ActionInput } from '../../../../shared/actions/index.ts'
 import { getPath, recordOf, type Json } from '../../../../shared/util/json.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { getUneditableFields, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import {
+  getUneditableFields,
+  withSetting,
+  type SpecNames,
+} from '../../../../shared/services/serviceSettings.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { serviceOf, useCluster, useConnectionId } from '../../../api/cluster.ts'
@@ -158,7 +162,9 @@ function Editor({ service, live, names }: EditorProps) {
   const submit = form.onSubmit(
     () => {
       if (reason !== null || run.busy || action.kind !== 'service.edit') return
-      run.run([consent.apply({ ...action, stackFile: changesFile && currentPreview?.stackFile !== undefined })])
+      run.run([
+        consent.apply({ ...action, stackFile: changesFile && currentPreview?.stackFile !== undefined }),
+      ])
     },
     (errors) => focusFirstError(form, errors),
   )
@@ -258,12 +264,20 @@ function Editor({ service, live, names }: EditorProps) {
         ) : currentPreview === null ? (
           <PreviewPanel title="Loading preview…" />
         ) : (
-          <PreviewPanel title={currentPreview.settings?.headline} detail={currentPreview.settings?.detail} footer={currentPreview.note}>
+          <PreviewPanel
+            title={currentPreview.settings?.headline}
+            detail={currentPreview.settings?.detail}
+            footer={currentPreview.note}
+          >
             <ChangedSettings fields={currentPreview.settings?.changed ?? []} />
             <Consequences list={currentPreview.consequences} />
             {currentPreview.stackFile && (
               <div className={classes.stackFile}>
-                <StackFileChoice file={currentPreview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
+                <StackFileChoice
+                  file={currentPreview.stackFile}
+                  isWanted={changesFile}
+                  onChange={setChangesFile}
+                />
               </div>
             )}
           </PreviewPanel>
@@ -324,7 +338,11 @@ function OtherSettings({ live }: { readonly live: Json }) {
 function OtherJson({ text }: { readonly text: string }) {
   const { query } = useFormPage()
   return (
-    <pre className={`${classes.json ?? ''} ${classes.mono ?? ''}`} data-setting hidden={!matchesQuery(query, text)}>
+    <pre
+      className={`${classes.json ?? ''} ${classes.mono ?? ''}`}
+      data-setting
+      hidden={!matchesQuery(query, text)}
+    >
       {text}
     </pre>
   )

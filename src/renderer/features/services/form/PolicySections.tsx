@@ -93,7 +93,11 @@ function PolicySection({ form, field, title, defaultText }: PolicyProps) {
         )
       }
     >
-      {set ? <SettingRows form={form} section={field} /> : <p className={classes.description}>{defaultText}</p>}
+      {set ? (
+        <SettingRows form={form} section={field} />
+      ) : (
+        <p className={classes.description}>{defaultText}</p>
+      )}
     </FormSection>
   )
 }

@@ -21,7 +21,12 @@ export interface SettingRowsProps extends SectionProps {
 
 export function SettingRows({ form, section, notes = {} }: SettingRowsProps) {
   return fieldsInSection(section).map((field) => (
-    <FieldRow key={field} label={getSettingRow(field).label} path={field} note={notes[field] ?? getSettingRow(field).note}>
+    <FieldRow
+      key={field}
+      label={getSettingRow(field).label}
+      path={field}
+      note={notes[field] ?? getSettingRow(field).note}
+    >
       {(id) => <SettingInput form={form} field={field} id={id} />}
     </FieldRow>
   ))

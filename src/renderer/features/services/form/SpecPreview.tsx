@@ -37,7 +37,13 @@ interface Line {
 }
 
 /** Formats like `JSON.stringify` with an indent of 2, and flags the lines that differ from `before`. */
-export function toJsonLines(value: unknown, before: unknown, indent = '', start = '', end = ''): readonly Line[] {
+export function toJsonLines(
+  value: unknown,
+  before: unknown,
+  indent = '',
+  start = '',
+  end = '',
+): readonly Line[] {
   const isList = Array.isArray(value)
   const items: ReadonlyArray<readonly [start: string, item: unknown, before: unknown]> = isList
     ? value.map((item: unknown) => ['', item, findEqualItem(item, before)])

@@ -23,7 +23,12 @@ export interface FormPageState {
   readonly invalidPaths: readonly string[]
 }
 
-export const newServicePageState: FormPageState = { isNew: true, query: '', marks: new Map(), invalidPaths: [] }
+export const newServicePageState: FormPageState = {
+  isNew: true,
+  query: '',
+  marks: new Map(),
+  invalidPaths: [],
+}
 export const FormPageContext = createContext<FormPageState>(newServicePageState)
 export const useFormPage = (): FormPageState => useContext(FormPageContext)
 
@@ -31,7 +36,8 @@ export const useFormPage = (): FormPageState => useContext(FormPageContext)
 export const getFieldChanges = (
   { marks }: FormPageState,
   field: string,
-): ReadonlyArray<readonly [path: string, mark: FieldChange]> => [...marks].filter(([path]) => isWithin(path, field))
+): ReadonlyArray<readonly [path: string, mark: FieldChange]> =>
+  [...marks].filter(([path]) => isWithin(path, field))
 
 /** For example, `ports.0.target` is within `ports`. */
 export const isWithin = (path: string, field: string): boolean =>

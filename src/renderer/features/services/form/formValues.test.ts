@@ -16,11 +16,14 @@ describe('the create form', () => {
   })
 
   it('lists the missing fields', () => {
-    const describeMissing = (change: Partial<FormValues>) => describeMissingFields(errorsOf(change), { ...valid, ...change })
+    const describeMissing = (change: Partial<FormValues>) =>
+      describeMissingFields(errorsOf(change), { ...valid, ...change })
     const port = { published: '', target: '', protocol: 'tcp', mode: 'ingress' } as const
     expect(describeMissing({ name: '', image: '' })).toBe('name and image are set')
     expect(describeMissing({ ports: [port, port] })).toBe('the container port is set')
-    expect(describeMissing({ limits: { ...emptyForm.limits, nanoCpus: 'two' } })).toBe('the CPU limit is valid')
+    expect(describeMissing({ limits: { ...emptyForm.limits, nanoCpus: 'two' } })).toBe(
+      'the CPU limit is valid',
+    )
   })
 
   it.each([

@@ -137,7 +137,8 @@ const valueAt = (values: FormValues, path: string): unknown =>
   path
     .split('.')
     .reduce<unknown>(
-      (current, key) => (typeof current === 'object' && current !== null ? Reflect.get(current, key) : current),
+      (current, key) =>
+        typeof current === 'object' && current !== null ? Reflect.get(current, key) : current,
       values,
     )
 

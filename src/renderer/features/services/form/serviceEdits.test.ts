@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../../../shared/util/json.ts'
-import { findConflicts, computeEdits, mergePairs, rebaseBaseline, formatSettingValue } from './serviceEdits.ts'
+import {
+  findConflicts,
+  computeEdits,
+  mergePairs,
+  rebaseBaseline,
+  formatSettingValue,
+} from './serviceEdits.ts'
 import type { FormValues } from './formValues.ts'
 import { toFormValues } from './specForm.ts'
 

@@ -1,5 +1,12 @@
 // Converts between the spec of an existing service and the form values.
-import { getPath, listOf, numberOf, stableStringify, textOf, type Json } from '../../../../shared/util/json.ts'
+import {
+  getPath,
+  listOf,
+  numberOf,
+  stableStringify,
+  textOf,
+  type Json,
+} from '../../../../shared/util/json.ts'
 import type { PairField, SettingField } from '../../../../shared/model/serviceChange.ts'
 import {
   readSpecFiles,
@@ -14,7 +21,13 @@ import {
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { settingKinds } from '../../../../shared/services/settingKinds.ts'
 import { settings, singleFields } from '../../../../shared/services/settings.ts'
-import { withSettingTexts, type FileValues, type FormValues, type PairValues, type FieldParser } from './formValues.ts'
+import {
+  withSettingTexts,
+  type FileValues,
+  type FormValues,
+  type PairValues,
+  type FieldParser,
+} from './formValues.ts'
 
 /** An unset setting is empty or shows Docker's default. */
 export function toFormValues(spec: Json, names: SpecNames): FormValues {
@@ -152,6 +165,9 @@ const draftFields =
   /^(?:image|replicas|command|args|ports|mounts|networks|constraints|maxPerNode|healthcheck\..*|(?:update|rollback|reservations)\..*|limits\.(?:nanoCpus|memoryBytes)|restart\.(?:condition|delayNs|maxAttempts))$/
 export const isExtra = ({ setting }: Pick<FormField, 'setting'>): boolean => !draftFields.test(setting)
 
-export const getFormValue = (values: FormValues, path: string): unknown => getPath(values, ...path.split('.')) ?? null
+export const getFormValue = (values: FormValues, path: string): unknown =>
+  getPath(values, ...path.split('.')) ?? null
 export const isTouched = ({ paths }: FormField, before: FormValues, values: FormValues): boolean =>
-  paths.some((path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)))
+  paths.some(
+    (path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)),
+  )

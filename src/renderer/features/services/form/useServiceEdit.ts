@@ -113,7 +113,9 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
 function pathOf(change: ServiceChange, before: FormValues, values: FormValues): string {
   if ('name' in change) return `${change.field}.${change.name}`
   const paths = fieldOf(change)?.paths ?? []
-  const differing = paths.find((path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)))
+  const differing = paths.find(
+    (path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)),
+  )
   return differing ?? paths[0] ?? change.field
 }
 

@@ -35,7 +35,8 @@ export function AdvancedPanel() {
       edit({ [field]: event.currentTarget.value }),
     ...plainText,
   })
-  const optionsError = setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
+  const optionsError =
+    setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
   /** These settings cannot change after the swarm is created. */
   const isFixed = setup.inside.length > 0
   const subnet = Number(values.subnetSize)
@@ -50,7 +51,9 @@ export function AdvancedPanel() {
       }
       notice={
         kind === 'new' &&
-        !isFixed && <OverlapWarning pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        !isFixed && (
+          <OverlapWarning pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        )
       }
     >
       {kind === 'new' && (

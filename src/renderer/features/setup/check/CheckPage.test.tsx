@@ -60,7 +60,11 @@ describe('unknown host keys', () => {
 
   it('shows one prompt for several servers and trusts only keys that match the pasted output', async () => {
     const other = 'B3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM'
-    const page = renderSetup(withUnknownHostKey(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'm2', other), 'check', accepting)
+    const page = renderSetup(
+      withUnknownHostKey(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'm2', other),
+      'check',
+      accepting,
+    )
     await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
     await userEvent.click(screen.getByLabelText('Or paste the full output from all servers'))
     await userEvent.paste(`256 SHA256:${other} root@fra-2 (ED25519)`)
@@ -80,7 +84,11 @@ describe('unknown host keys', () => {
 
 describe('passwords', () => {
   it('submits one password for all servers that need it, then rechecks them', async () => {
-    const page = renderSetup(withPasswordRequired(withPasswordRequired(setupNeedingRepairs(), 'm3'), 'm2'), 'check', accepting)
+    const page = renderSetup(
+      withPasswordRequired(withPasswordRequired(setupNeedingRepairs(), 'm3'), 'm2'),
+      'check',
+      accepting,
+    )
     const field = await screen.findByLabelText('Password for deploy@10.40.0.12')
     expect(screen.queryByLabelText('Password for deploy@10.40.0.13')).toBeNull()
     await userEvent.type(field, 'pass word{Enter}')
@@ -111,7 +119,11 @@ it('shows the prompt for a one-time code and sends the code only to that server'
   const error = new AppError('ssh.secretNeeded', 'deploy@10.40.0.11 asks for more: “Verification code”.', {
     details: { hop: 0, isQuestion: true },
   })
-  const page = renderSetup(withFailedCheck(checkedSetup(2), 'm1', { error: error.toData() }), 'check', accepting)
+  const page = renderSetup(
+    withFailedCheck(checkedSetup(2), 'm1', { error: error.toData() }),
+    'check',
+    accepting,
+  )
   const field = await screen.findByLabelText('Answer for deploy@10.40.0.11')
   expect(field).toHaveAccessibleDescription(/Verification code/)
   await userEvent.type(field, '123456{Enter}')
@@ -184,7 +196,11 @@ describe('the plan', () => {
 describe('the run', () => {
   it('shows each step under its server and can be stopped', async () => {
     const stopping = { 'actions.detach': () => operation(setupNeedingRepairs()) }
-    const page = renderSetup({ ...setupNeedingRepairs(), state: 'running', operationId: 'o1' }, 'machines', stopping)
+    const page = renderSetup(
+      { ...setupNeedingRepairs(), state: 'running', operationId: 'o1' },
+      'machines',
+      stopping,
+    )
     page.emitOperation(operation(setupNeedingRepairs()))
     await heading('Setting up fra: 0 of 5 steps done.')
     expect(page.path()).toBe('/setup/s1/check')

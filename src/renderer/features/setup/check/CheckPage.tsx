@@ -34,7 +34,10 @@ export function CheckPage() {
   const run = useRun()
   const check = useCheck()
   const keys = useMemo(() => unknownKeys(setup, names), [setup, names])
-  const prompts = useMemo(() => machines.flatMap((each) => findSecretPrompt(setup, each) ?? []), [setup, machines])
+  const prompts = useMemo(
+    () => machines.flatMap((each) => findSecretPrompt(setup, each) ?? []),
+    [setup, machines],
+  )
   const groupedSteps = useMemo(() => groupSteps(setup, names, operation), [setup, names, operation])
   const isRunning = setup.state === 'running'
   const failedIds = new Set(

@@ -100,12 +100,20 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
           {pasted.trim() !== '' && !request.busy && <ComparisonResult keys={keys} pasted={pasted} />}
         </div>
       )}
-      {request.error !== null && <ErrorNotice error={request.error} title="The host key could not be saved." />}
+      {request.error !== null && (
+        <ErrorNotice error={request.error} title="The host key could not be saved." />
+      )}
     </section>
   )
 }
 
-function ComparisonResult({ keys, pasted }: { readonly keys: readonly UnknownKey[]; readonly pasted: string }) {
+function ComparisonResult({
+  keys,
+  pasted,
+}: {
+  readonly keys: readonly UnknownKey[]
+  readonly pasted: string
+}) {
   const [first] = keys
   if (first !== undefined && keys.length === 1) {
     const outcome = outcomeOf(first, pasted)

@@ -137,7 +137,9 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
         ) : (
           <p className={typography.note}>Verify the host key above to check this server.</p>
         ))}
-      {prompt !== undefined && <SecretForm key={`${prompt.kind} ${prompt.hop}`} prompt={prompt} prompts={prompts} />}
+      {prompt !== undefined && (
+        <SecretForm key={`${prompt.kind} ${prompt.hop}`} prompt={prompt} prompts={prompts} />
+      )}
       {state.repairs.filter(isPending).map((each) => (
         <RepairLine key={each.id} repair={each} />
       ))}

@@ -52,10 +52,19 @@ export function findSecretPrompt(setup: Setup, machine: SetupMachine): SecretPro
   }
 }
 
-function promptForError(choices: SetupChoices, machine: SetupMachine, error: AppErrorData): SecretPrompt | null {
+function promptForError(
+  choices: SetupChoices,
+  machine: SetupMachine,
+  error: AppErrorData,
+): SecretPrompt | null {
   const hop = hopOf(error)
   const auth = hopsOf(choices, machine)[hop]?.auth
-  const defaults = { ...promptTarget(choices, machine, hop), refused: null, question: '', changesLogin: false }
+  const defaults = {
+    ...promptTarget(choices, machine, hop),
+    refused: null,
+    question: '',
+    changesLogin: false,
+  }
   switch (error.code) {
     case 'ssh.secretNeeded':
       return auth?.kind === 'password'
@@ -67,13 +76,20 @@ function promptForError(choices: SetupChoices, machine: SetupMachine, error: App
             rejection: isWrong(error) ? `${defaults.of} did not accept the answer.` : null,
           }
     case 'ssh.passphraseNeeded':
-      return { ...defaults, kind: 'passphrase', rejection: isWrong(error) ? 'The passphrase is incorrect.' : null }
+      return {
+        ...defaults,
+        kind: 'passphrase',
+        rejection: isWrong(error) ? 'The passphrase is incorrect.' : null,
+      }
     case 'ssh.authFailed': {
       if (auth?.kind === 'password')
         return { ...defaults, kind: 'password', rejection: `${defaults.of} did not accept the password.` }
       const methods = accepted.safeParse(error.details).data?.accepts ?? []
       // The key was accepted but the answer was wrong. The next attempt prompts again.
-      if (auth?.kind === 'interactive' || (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive'))
+      if (
+        auth?.kind === 'interactive' ||
+        (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive')
+      )
         return null
       return methods.includes('password') || methods.includes('keyboard-interactive')
         ? { ...defaults, kind: 'password', changesLogin: true }
@@ -111,7 +127,10 @@ function promptTarget(choices: SetupChoices, machine: SetupMachine, hop: number)
 }
 
 /** Finds the prompts that can share one answer. A one-time code is valid for only one login. */
-export const similarPrompts = (prompts: readonly SecretPrompt[], prompt: SecretPrompt): readonly SecretPrompt[] =>
+export const similarPrompts = (
+  prompts: readonly SecretPrompt[],
+  prompt: SecretPrompt,
+): readonly SecretPrompt[] =>
   prompt.kind === 'code' ? [prompt] : prompts.filter((each) => each.kind === prompt.kind)
 
 export interface SecretSubmission {
@@ -121,7 +140,11 @@ export interface SecretSubmission {
   readonly secrets: readonly { readonly machineId: string | null; readonly hop: number }[]
 }
 
-export function toSubmission(choices: SetupChoices, prompts: readonly SecretPrompt[], secret: string): SecretSubmission {
+export function toSubmission(
+  choices: SetupChoices,
+  prompts: readonly SecretPrompt[],
+  secret: string,
+): SecretSubmission {
   const ids = new Set(prompts.map((each) => each.machineId))
   const sharing = choices.machines.filter(({ way }) => way.kind === 'shared')
   // Change the shared password only if every server that uses it is prompting, since it may work for the others.

@@ -69,7 +69,9 @@ export function DiscoveredMachines() {
                   disabled={id !== undefined && setup.inside.includes(id)}
                   onChange={() =>
                     change(({ choices }) =>
-                      id === undefined ? addDiscoveredHosts(choices, [host]).choices : withoutMachine(choices, id),
+                      id === undefined
+                        ? addDiscoveredHosts(choices, [host]).choices
+                        : withoutMachine(choices, id),
                     )
                   }
                 />

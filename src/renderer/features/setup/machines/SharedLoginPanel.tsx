@@ -102,7 +102,9 @@ export function SharedLoginPanel() {
             )}
           </div>
         )}
-        {saveRequest.error !== null && <ErrorNotice error={saveRequest.error} title="The password could not be saved." />}
+        {saveRequest.error !== null && (
+          <ErrorNotice error={saveRequest.error} title="The password could not be saved." />
+        )}
         <p className={typography.note}>
           Used for every server without its own login. Installing Docker and changing firewall rules requires
           root or a user with sudo access.
@@ -150,7 +152,12 @@ function readShared(
 ): { readonly shared: SharedLogin } | { readonly errors: FieldErrors } {
   const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
   const result = readForm(
-    { ...emptyForm(), name: placeholderHost, target: { ...withoutSecret(login), host: placeholderHost }, jump: jump.map(withoutSecret) },
+    {
+      ...emptyForm(),
+      name: placeholderHost,
+      target: { ...withoutSecret(login), host: placeholderHost },
+      jump: jump.map(withoutSecret),
+    },
     { kind: 'ssh', host: placeholderHost, ...current, socket: '/var/run/docker.sock' },
   )
   if ('errors' in result) return result

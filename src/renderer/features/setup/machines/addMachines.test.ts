@@ -28,7 +28,9 @@ describe('typed servers', () => {
     const { choices, added } = addHosts(emptyChoices, parseHosts('root@fra-1, root@fra-2').hosts)
     expect(choices.shared.user).toBe('root')
     expect(added.map((each) => each.way.kind)).toEqual(['shared', 'shared'])
-    expect(addHosts(checkedSetup(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe('deploy')
+    expect(addHosts(checkedSetup(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe(
+      'deploy',
+    )
   })
 
   it('use their own login if one is specified', () => {

@@ -154,7 +154,8 @@ function undoConsequences(
   names: ReadonlyMap<string, string>,
 ): readonly Consequence[] {
   const serverNames = inside.map((id) => names.get(id) ?? id)
-  const subject = serverNames.length > 3 ? formatPlural(serverNames.length, 'server') : formatList(serverNames)
+  const subject =
+    serverNames.length > 3 ? formatPlural(serverNames.length, 'server') : formatList(serverNames)
   return [
     ...(serverNames.length === 0
       ? []

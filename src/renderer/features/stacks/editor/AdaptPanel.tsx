@@ -5,7 +5,12 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Adaptation, AdaptChoices, ComposeLocation, StackSource } from '../../../../shared/model/stack.ts'
+import type {
+  Adaptation,
+  AdaptChoices,
+  ComposeLocation,
+  StackSource,
+} from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { address } from '../../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
@@ -31,7 +36,9 @@ export interface AdaptPanelProps {
   readonly onClose: () => void
 }
 
-const effectStatuses: Readonly<Record<Adaptation['effect'], { readonly status: Status; readonly word: string }>> = {
+const effectStatuses: Readonly<
+  Record<Adaptation['effect'], { readonly status: Status; readonly word: string }>
+> = {
   changed: { status: 'ok', word: 'Changed' },
   dropped: { status: 'warn', word: 'Dropped' },
   refused: { status: 'bad', word: 'Not possible' },
@@ -46,7 +53,8 @@ export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPan
   const dataNodes = useMemo(() => getDataNodes([...clusterNodes.values()]), [clusterNodes])
   const query = useQuery({
     queryKey: ['adapt', sourceKey(source), stack, debouncedChoices, dataNodes],
-    queryFn: ({ signal }) => client.stacks.adapt({ source, stack, choices: debouncedChoices, ...dataNodes }, { signal }),
+    queryFn: ({ signal }) =>
+      client.stacks.adapt({ source, stack, choices: debouncedChoices, ...dataNodes }, { signal }),
     gcTime: 0,
     staleTime: Infinity,
     retry: false,

@@ -143,7 +143,12 @@ interface LatestPropsRef {
   readonly current: CodeEditorProps
 }
 
-function createEditorState(path: string, text: string, latest: LatestPropsRef, reportedText: ReportedTextRef): EditorState {
+function createEditorState(
+  path: string,
+  text: string,
+  latest: LatestPropsRef,
+  reportedText: ReportedTextRef,
+): EditorState {
   const isPlain = text.length > MAX_HIGHLIGHT_CHARS
   return EditorState.create({ doc: text, extensions: createExtensions(path, isPlain, latest, reportedText) })
 }
@@ -155,7 +160,12 @@ interface ReportedTextRef {
 const DEBOUNCE_ABOVE_CHARS = 50_000
 const CHANGE_DEBOUNCE_MS = 400
 
-function createExtensions(path: string, isPlain: boolean, latest: LatestPropsRef, reportedText: ReportedTextRef): Extension {
+function createExtensions(
+  path: string,
+  isPlain: boolean,
+  latest: LatestPropsRef,
+  reportedText: ReportedTextRef,
+): Extension {
   let timer: ReturnType<typeof setTimeout> | undefined
   let pendingDoc: Text | null = null
   const flushChange = (): void => {
@@ -217,7 +227,11 @@ function createExtensions(path: string, isPlain: boolean, latest: LatestPropsRef
           return true
         },
       },
-      { key: 'F8', run: (editor) => goToProblem(editor, false), shift: (editor) => goToProblem(editor, true) },
+      {
+        key: 'F8',
+        run: (editor) => goToProblem(editor, false),
+        shift: (editor) => goToProblem(editor, true),
+      },
       ...closeBracketsKeymap,
       ...completionKeymap,
       ...searchKeymap,

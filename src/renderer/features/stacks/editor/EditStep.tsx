@@ -60,7 +60,8 @@ export function EditStep(props: EditStepProps) {
   const path = file?.path ?? ''
   const problems = sortProblems(check?.problems ?? [], source)
   const nameError = validateName(stack ?? draft.name, allowedStacks)
-  const show = (place: ComposeLocation) => onJump({ file: place.file, line: place.line, column: place.column })
+  const show = (place: ComposeLocation) =>
+    onJump({ file: place.file, line: place.line, column: place.column })
   const change = (next: StackSource, open?: string) => {
     onDraft({ ...draft, source: next })
     if (open !== undefined) setSelectedPath(open)
@@ -235,7 +236,8 @@ export function EditStep(props: EditStepProps) {
 }
 
 function validateName(name: string, allowedStacks: readonly string[] | null): string | null {
-  if (allowedStacks?.includes(name.trim()) === false) return `Your token is limited to ${allowedStacks.join(', ')}.`
+  if (allowedStacks?.includes(name.trim()) === false)
+    return `Your token is limited to ${allowedStacks.join(', ')}.`
   const parsed = stackName.safeParse(name)
   return parsed.success ? null : (parsed.error.issues[0]?.message ?? 'Enter a name.')
 }

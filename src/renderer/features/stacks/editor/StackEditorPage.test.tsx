@@ -111,7 +111,9 @@ describe('a new stack', () => {
   })
 
   it('loads its files from Git and is named after the repository', async () => {
-    const view = renderEditor('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
+    const view = renderEditor('/c/c1/stacks/+new', {
+      'stacks.readGit': () => source('services: {a: {image: b}}'),
+    })
     const form = within(await screen.findByRole('form', { name: 'From Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
@@ -241,7 +243,10 @@ describe('an existing stack', () => {
   })
 
   it('lists problems and moves the cursor to the selected one', async () => {
-    renderEditor('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ problems: [problem()] }) })
+    renderEditor('/c/c1/stacks/shop/edit', {
+      ...deployed,
+      'stacks.check': () => check({ problems: [problem()] }),
+    })
     await findEditor()
     const problems = within(await screen.findByRole('region', { name: 'Problems' }))
     expect(await problems.findByText('1 error')).toBeVisible()
@@ -379,7 +384,10 @@ describe('an existing stack', () => {
     })
     await userEvent.click(await screen.findByRole('checkbox', { name: 'debug' }))
     view.unmount()
-    renderEditor('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ profiles: ['debug'] }) })
+    renderEditor('/c/c1/stacks/shop/edit', {
+      ...deployed,
+      'stacks.check': () => check({ profiles: ['debug'] }),
+    })
     expect(await screen.findByRole('checkbox', { name: 'debug' })).toBeChecked()
     expect(screen.getByText(/changed, not deployed/)).toBeVisible()
   })

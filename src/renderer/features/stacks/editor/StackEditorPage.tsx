@@ -33,7 +33,9 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
     return (
       <NewStackPage
         connectionId={connectionId}
-        onStart={(source, name) => setDraft(createDraft(source, name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')))}
+        onStart={(source, name) =>
+          setDraft(createDraft(source, name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')))
+        }
       />
     )
   }
@@ -74,7 +76,10 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     void queryClient.resetQueries({ queryKey: starting.queryKey })
   })
   // Memoized because a new object would trigger another check and plan.
-  const initialDraft = useMemo(() => (data === undefined ? null : createDraft(data.source, stack)), [data, stack])
+  const initialDraft = useMemo(
+    () => (data === undefined ? null : createDraft(data.source, stack)),
+    [data, stack],
+  )
   const currentDraft = isDraftDeployed ? null : (draft ?? initialDraft)
   const wantsNewest = search.get('files') === 'newest'
   const newest = useQuery({

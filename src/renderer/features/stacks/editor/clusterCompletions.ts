@@ -43,7 +43,9 @@ export function getClusterCompletions(
   if (top !== 'services') return []
   if (key === 'image' && path.length === 3) return toCompletions(live.images, 'runs in the cluster')
   if (isKind(key) && path.length === 4 && fourth === '[]')
-    return live[key].filter((name) => !declared[key].includes(name)).map((name) => externalCompletion(key, name))
+    return live[key]
+      .filter((name) => !declared[key].includes(name))
+      .map((name) => externalCompletion(key, name))
   const subpath = path.slice(2).join('.')
   if (subpath === 'deploy.placement.constraints.[]') return constraints(live.nodes)
   if (subpath === 'deploy.placement.preferences.[].spread')

@@ -55,11 +55,16 @@ export const composeCompletion =
 export function getCompletions(position: YamlPosition, names: KnownNames): readonly Completion[] {
   if (position.at === 'value' && position.key !== null) {
     const path = [...position.path, position.key]
-    return [...completeNames(path, names), ...getClusterCompletions(path, names.live, names), ...valuesOf(path)]
+    return [
+      ...completeNames(path, names),
+      ...getClusterCompletions(path, names.live, names),
+      ...valuesOf(path),
+    ]
   }
   const inList = position.path.at(-1) === '[]'
   const references = completeNames(position.path, names)
-  const asKeys = !inList && takesNamesAsKeys(position.path) ? references.map(withColon) : inList ? references : []
+  const asKeys =
+    !inList && takesNamesAsKeys(position.path) ? references.map(withColon) : inList ? references : []
   const values = inList ? valuesOf(position.path) : []
   const keys = keysUnder(position.path).map((key) => ({
     label: key.name,

@@ -30,7 +30,9 @@ const withPassword = (
 const defaultPasswordVariable = 'SHARE_PASSWORD'
 /** Uses a separate variable if another share already uses the default, because their passwords may differ. */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
-  files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`)) ? passwordVariable(name) : defaultPasswordVariable
+  files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
+    ? passwordVariable(name)
+    : defaultPasswordVariable
 
 /** Creates a draft with one service that mounts the volume. */
 export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {

@@ -86,7 +86,8 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     if (value !== '' && /^(?:\{\s*\}|null|~)$/.test(value))
       return [...lines.slice(0, at), 'volumes:', ...own(2), ...lines.slice(at + 1)]
     const existing = findBlock(lines, name, { from: at + 1, to: end, indent: child })
-    if (existing !== null) return [...lines.slice(0, existing.at), ...own(child), ...lines.slice(existing.end)]
+    if (existing !== null)
+      return [...lines.slice(0, existing.at), ...own(child), ...lines.slice(existing.end)]
     return insertLines(lines, end, own(child))
   })
 
@@ -100,13 +101,22 @@ export const withMount = (text: string, service: string, volume: string, target:
     const mount = `${volume}:${target}`
     const mounts = findBlock(lines, 'volumes', { from: own.at + 1, to: own.end, indent: own.child })
     if (mounts === null)
-      return insertLines(lines, own.end, [`${spaces(own.child)}volumes:`, `${spaces(own.child + 2)}- ${mount}`])
+      return insertLines(lines, own.end, [
+        `${spaces(own.child)}volumes:`,
+        `${spaces(own.child + 2)}- ${mount}`,
+      ])
     const line = lines[mounts.at] ?? ''
     const flow = /^(.*:\s*\[)(.*)(\].*)$/.exec(line)
     if (flow !== null) {
       const [, head = '', items = '', tail = ''] = flow
       const existingItems = items.trim() === '' ? '' : `${items.trimEnd()}, `
-      return [...lines.slice(0, mounts.at), `${head}${existingItems}"${mount}"${tail}`, ...lines.slice(mounts.at + 1)]
+      return [
+        ...lines.slice(0, mounts.at),
+        `${head}${existingItems}"${mount}"${tail}`,
+        ...lines.slice(mounts.at + 1),
+      ]
     }
-    return valueAt(line) === '' ? insertLines(lines, mounts.end, [`${spaces(mounts.child)}- ${mount}`]) : lines
+    return valueAt(line) === ''
+      ? insertLines(lines, mounts.end, [`${spaces(mounts.child)}- ${mount}`])
+      : lines
   })

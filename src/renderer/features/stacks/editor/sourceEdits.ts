@@ -48,7 +48,11 @@ export function renameFile(source: StackSource, from: string, to: string): Stack
 }
 
 /** Returns an error message, or null if the path is valid. */
-export function validatePath(source: StackSource, path: string, currentPath: string | null = null): string | null {
+export function validatePath(
+  source: StackSource,
+  path: string,
+  currentPath: string | null = null,
+): string | null {
   if (path.trim() === '') return 'Enter a file name.'
   if (path.startsWith('/') || path.split('/').includes('..')) return 'Use a path inside the stack’s folder.'
   if (path !== currentPath && source.files.some((file) => file.path === path))

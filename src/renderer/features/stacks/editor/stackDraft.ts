@@ -50,7 +50,10 @@ export function saveDraft(key: string, draft: StackDraft): void {
   sessionStorage.removeItem(storageKey(key))
   if (sizeOf(draft.source) > MAX_STORED_CHARS) return
   try {
-    sessionStorage.setItem(storageKey(key), JSON.stringify({ ...draft, source: toStorableSource(draft.source) }))
+    sessionStorage.setItem(
+      storageKey(key),
+      JSON.stringify({ ...draft, source: toStorableSource(draft.source) }),
+    )
   } catch {
     // Storage is full. The draft is still in memory.
   }

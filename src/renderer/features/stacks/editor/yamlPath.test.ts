@@ -96,7 +96,9 @@ it('finds the key under the pointer and its parents', () => {
 })
 
 it('indents by two spaces after a key without a value', () => {
-  expect(['services:', '  web: # the shop', '  - name:', 'command: |'].map(getChildIndent)).toEqual([2, 4, 6, 2])
+  expect(['services:', '  web: # the shop', '  - name:', 'command: |'].map(getChildIndent)).toEqual([
+    2, 4, 6, 2,
+  ])
   expect(['image: nginx', '- a', '# services:', '', 'a: {}'].map(getChildIndent)).toEqual([
     null,
     null,

@@ -55,7 +55,11 @@ export function getChildIndent(line: string): number | null {
 }
 
 /** Lines and columns are zero-based. */
-export function getYamlPosition(lineAt: (line: number) => string, line: number, column: number): YamlPosition {
+export function getYamlPosition(
+  lineAt: (line: number) => string,
+  line: number,
+  column: number,
+): YamlPosition {
   const text = lineAt(line)
   const before = segmentsOf(text).filter((each) => each.value <= column && each.indent < column)
   const key = before.find((each) => each.kind === 'key')

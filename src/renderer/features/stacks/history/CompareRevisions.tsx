@@ -200,9 +200,16 @@ function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDi
   const headings = [`Revision ${left.number}`, `Revision ${right.number}`] as const
   return (
     <div className={classes.things}>
-      {changedItems.length === 0 && <p className={classes.none}>Both revisions have the same configuration.</p>}
+      {changedItems.length === 0 && (
+        <p className={classes.none}>Both revisions have the same configuration.</p>
+      )}
       {changedItems.map((item) => (
-        <Panel key={`${item.kind} ${item.name}`} title={item.name} count={describeDifference(item, headings)} flush>
+        <Panel
+          key={`${item.kind} ${item.name}`}
+          title={item.name}
+          count={describeDifference(item, headings)}
+          flush
+        >
           <FieldDiff item={item} headings={headings} />
         </Panel>
       ))}
@@ -215,7 +222,10 @@ function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDi
   )
 }
 
-function describeDifference({ verb, fields, fieldCount, kind }: PlanItem, headings: readonly [string, string]): string {
+function describeDifference(
+  { verb, fields, fieldCount, kind }: PlanItem,
+  headings: readonly [string, string],
+): string {
   const prefix = kind === 'service' ? '' : `${kind} · `
   if (verb === 'create') return `${prefix}only in ${headings[1].toLowerCase()}`
   if (verb === 'remove') return `${prefix}only in ${headings[0].toLowerCase()}`

@@ -74,7 +74,13 @@ function Outcome({ revision }: { readonly revision: StackRevision }) {
   )
 }
 
-function ItemChange({ plan, item }: { readonly plan: StackPlan | null; readonly item: PlanItem | undefined }) {
+function ItemChange({
+  plan,
+  item,
+}: {
+  readonly plan: StackPlan | null
+  readonly item: PlanItem | undefined
+}) {
   if (plan === null) return <span className={typography.note}>plan not saved</span>
   if (item === undefined) return <span className={typography.note}>not included</span>
   const fields = item.verb === 'update' ? changedFields(item).map((field) => field.name) : []

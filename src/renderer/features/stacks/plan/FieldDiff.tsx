@@ -75,7 +75,9 @@ export function FieldDiff({ item, headings = ['Now', 'After'] }: FieldDiffProps)
       {unchanged.length > 0 && (
         <div className={classes.more}>
           <Button variant="subtle" size="xs" onClick={() => setShowUnchanged(!showUnchanged)}>
-            {showUnchanged ? 'Hide unchanged fields' : `Show ${formatPlural(unchanged.length, 'unchanged field')}`}
+            {showUnchanged
+              ? 'Hide unchanged fields'
+              : `Show ${formatPlural(unchanged.length, 'unchanged field')}`}
           </Button>
         </div>
       )}
@@ -109,7 +111,13 @@ function diffField({ now, after }: PlanField): DiffSides {
 /** Seven characters are enough to distinguish digests. */
 const shortDigest = (text: string): string => text.replace(/@sha256:([0-9a-f]{7})[0-9a-f]{5,57}…?/g, '@$1')
 
-function Value({ pieces, side }: { readonly pieces: readonly DiffSegment[]; readonly side: 'now' | 'after' }) {
+function Value({
+  pieces,
+  side,
+}: {
+  readonly pieces: readonly DiffSegment[]
+  readonly side: 'now' | 'after'
+}) {
   return (
     <span className={classes.value} data-side={side}>
       {pieces.map((piece, index) =>

@@ -92,7 +92,10 @@ const volumeStatuses: Readonly<Record<VolumeNode['state'], LabeledStatus>> = {
 function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
   const { asked: declared, nodes } = volume
   const expected = declared === null ? null : formatVolumeOptions(declared)
-  const groups = Map.groupBy(nodes, (node) => `${node.differs.join()} ${node.state} ${formatVolumeOptions(node.options)}`)
+  const groups = Map.groupBy(
+    nodes,
+    (node) => `${node.differs.join()} ${node.state} ${formatVolumeOptions(node.options)}`,
+  )
   const rows = [
     { where: 'Stack files', node: undefined },
     ...[...groups.values()].map((group) => ({
@@ -113,7 +116,11 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
           {
             label: 'State',
             render: ({ node }) =>
-              node && <StatusLabel status={volumeStatuses[node.state].status}>{volumeStatuses[node.state].word}</StatusLabel>,
+              node && (
+                <StatusLabel status={volumeStatuses[node.state].status}>
+                  {volumeStatuses[node.state].word}
+                </StatusLabel>
+              ),
           },
           {
             label: 'Driver and options',

@@ -12,7 +12,13 @@ const icons = {
   remove: IconMinus,
 } as const
 
-export function PlanChangeIcon({ verb, label }: { readonly verb: PlanItem['verb']; readonly label?: string }) {
+export function PlanChangeIcon({
+  verb,
+  label,
+}: {
+  readonly verb: PlanItem['verb']
+  readonly label?: string
+}) {
   const Icon = icons[verb]
   return (
     <span

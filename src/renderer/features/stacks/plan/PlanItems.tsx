@@ -2,7 +2,14 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { formatItemSummary, kindHeadings, nameInFile, formatPlanCounts, formatUnchangedCount, getVerbLabel } from './planLabels.ts'
+import {
+  formatItemSummary,
+  kindHeadings,
+  nameInFile,
+  formatPlanCounts,
+  formatUnchangedCount,
+  getVerbLabel,
+} from './planLabels.ts'
 import { PlanChangeIcon } from './PlanChangeIcon.tsx'
 import classes from './Plan.module.css'
 
@@ -33,7 +40,9 @@ export function PlanItems({ plan, selected, onSelect }: PlanItemsProps) {
                     type="button"
                     className={classes.item}
                     data-verb={item.verb}
-                    aria-current={selected !== null && itemKey(selected) === itemKey(item) ? 'true' : undefined}
+                    aria-current={
+                      selected !== null && itemKey(selected) === itemKey(item) ? 'true' : undefined
+                    }
                     onClick={() => onSelect(item)}
                   >
                     <PlanChangeIcon verb={item.verb} label={getVerbLabel(item.verb).word} />

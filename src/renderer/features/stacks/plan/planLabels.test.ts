@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { field, item, plan } from '../../../../testing/renderer/stackFixtures.ts'
 import { diffWords } from './wordDiff.ts'
-import { describeItem, formatItemSummary, formatPlanCounts, summarizePlan, formatUnchangedCount } from './planLabels.ts'
+import {
+  describeItem,
+  formatItemSummary,
+  formatPlanCounts,
+  summarizePlan,
+  formatUnchangedCount,
+} from './planLabels.ts'
 
 describe('the plan summary', () => {
   it('lists restarts first, then created and removed objects', () => {

@@ -55,7 +55,8 @@ export function formatUnchangedCount(plan: StackPlan): string {
   if (unchanged.length === 0) return ''
   if (services === 0) {
     const [first] = unchanged
-    const noun = first !== undefined && unchanged.every((item) => item.kind === first.kind) ? first.kind : 'object'
+    const noun =
+      first !== undefined && unchanged.every((item) => item.kind === first.kind) ? first.kind : 'object'
     return `${formatPlural(unchanged.length, noun)} unchanged`
   }
   return `${formatPlural(services, 'service')} unchanged`
@@ -68,7 +69,8 @@ export function formatUnchangedCount(plan: StackPlan): string {
 export function summarizePlan(plan: StackPlan): string {
   const errors = plan.findings.filter(({ severity }) => severity === 'error').length
   const change = describeChanges(plan)
-  if (!plan.blocked || errors === 0) return change ?? 'Nothing changes: the cluster already matches the files.'
+  if (!plan.blocked || errors === 0)
+    return change ?? 'Nothing changes: the cluster already matches the files.'
   return `${formatPlural(errors, 'error')} to fix first.${change === null ? '' : ` Then: ${change}`}`
 }
 
@@ -158,7 +160,11 @@ function formatVolumeSummary({ volume }: PlanItem): string {
   if (differ.length > 0)
     return `differs on ${differ.length === 1 ? differ.join('') : `${differ.length} nodes`}`
   const present = on('there')
-  return present.length === 0 ? '' : present.length === 1 ? `on ${present.join('')}` : `on ${present.length} nodes`
+  return present.length === 0
+    ? ''
+    : present.length === 1
+      ? `on ${present.join('')}`
+      : `on ${present.length} nodes`
 }
 
 /** Shown next to an item's title, such as `7 of 41 fields change; its 6 tasks restart`. */

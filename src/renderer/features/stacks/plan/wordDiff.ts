@@ -24,7 +24,8 @@ export function diffWords(now: string, after: string): WordDiff {
   }
 }
 
-const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\p{N}.-]+|\s+|[^\p{L}\p{N}.\s-]/gu) ?? []
+const splitWords = (text: string): readonly string[] =>
+  text.match(/[\p{L}\p{N}.-]+|\s+|[^\p{L}\p{N}.\s-]/gu) ?? []
 
 function diffByPrefixAndSuffix(a: readonly string[], b: readonly string[]): WordDiff {
   const shorter = Math.min(a.length, b.length)
@@ -58,7 +59,10 @@ function longestCommon(a: readonly string[], b: readonly string[]): readonly (re
   return pairs
 }
 
-function toSegments(tokens: readonly string[], isUnchanged: (index: number) => boolean): readonly DiffSegment[] {
+function toSegments(
+  tokens: readonly string[],
+  isUnchanged: (index: number) => boolean,
+): readonly DiffSegment[] {
   const found: DiffSegment[] = []
   for (const [index, text] of tokens.entries()) {
     const changed = !isUnchanged(index)

@@ -93,8 +93,14 @@ function CatalogRow({ catalog, blocked }: CatalogRowProps) {
     onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.templates }),
   }
-  const refresh = useMutation({ mutationFn: () => client.templates.refreshCatalogue({ url }), ...mutationCallbacks })
-  const remove = useMutation({ mutationFn: () => client.templates.removeCatalogue({ url }), ...mutationCallbacks })
+  const refresh = useMutation({
+    mutationFn: () => client.templates.refreshCatalogue({ url }),
+    ...mutationCallbacks,
+  })
+  const remove = useMutation({
+    mutationFn: () => client.templates.removeCatalogue({ url }),
+    ...mutationCallbacks,
+  })
   return (
     <li>
       <div className={classes.catalogue}>

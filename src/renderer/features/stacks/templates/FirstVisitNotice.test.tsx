@@ -13,7 +13,10 @@ import { StackPage } from '../StackPage.tsx'
 afterEach(() => localStorage.clear())
 
 const url = 'https://blog.example.com'
-const renderNotice = (serviceId: string, page = <FirstVisitNotice connectionId="c1" stack="blog" collapsible />) =>
+const renderNotice = (
+  serviceId: string,
+  page = <FirstVisitNotice connectionId="c1" stack="blog" collapsible />,
+) =>
   renderCluster(page, {
     answers: { 'templates.firstVisit': () => ({ access: 'firstVisitor', note: 'Set it up.', urls: [url] }) },
     snapshot: { services: [service({ id: serviceId, stack: 'blog' })] },

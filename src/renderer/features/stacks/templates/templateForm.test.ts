@@ -59,6 +59,12 @@ it('offers only managers for a template that needs the Docker API', () => {
 it('reports errors by field, and does not require a port with a domain', () => {
   const form = { ...createDefaultForm(git, target), stack: 'git', port: 3000, node: '' }
   const wrong = { ...form, values: { SSH: '70000', pw: '' } }
-  expect(Object.keys(validateTemplateForm(git, wrong, target)).sort()).toEqual(['SSH', 'node', 'port', 'pw', 'stack'])
+  expect(Object.keys(validateTemplateForm(git, wrong, target)).sort()).toEqual([
+    'SSH',
+    'node',
+    'port',
+    'pw',
+    'stack',
+  ])
   expect(validateTemplateForm(git, { ...form, domain: 'git.example.com' }, target)).not.toHaveProperty('port')
 })

@@ -5,7 +5,17 @@ import { substitute } from '../../load/template.ts'
 import type { Lookup } from '../../load/variables.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { expandPath, definitionsOf, type RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, pairOf, plainOf, setKey, textIn, valueOf, plainScalar, type PlainValue } from '../yamlNodes.ts'
+import {
+  dropKey,
+  hasKey,
+  pairOf,
+  plainOf,
+  setKey,
+  textIn,
+  valueOf,
+  plainScalar,
+  type PlainValue,
+} from '../yamlNodes.ts'
 
 /** Records the build context before `build` is removed. */
 export function recordBuildContext({ node, service, stack }: RuleContext): void {
@@ -22,10 +32,14 @@ export function adaptBuild(context: RuleContext): void {
   const { node, stack, service } = context
   if (!hasKey(node, 'build')) return
   // The image may be set in another file. The last file that sets it wins.
-  const imageDefinition = definitionsOf(context).findLast((definition) => (textIn(definition.node, 'image') ?? '') !== '')
+  const imageDefinition = definitionsOf(context).findLast(
+    (definition) => (textIn(definition.node, 'image') ?? '') !== '',
+  )
   const image = imageDefinition === undefined ? null : textIn(imageDefinition.node, 'image')
   const buildDefinitions = definitionsOf(context).filter((definition) => hasKey(definition.node, 'build'))
-  const config = buildDefinitions.map((definition) => plainOf(valueOf(definition.node, 'build'))).reduce(mergeBuilds)
+  const config = buildDefinitions
+    .map((definition) => plainOf(valueOf(definition.node, 'build')))
+    .reduce(mergeBuilds)
   const proposed = image ?? `${stack.stack}_${service ?? ''}:latest`.toLowerCase()
   const imageName = (text: string | null): string => (text ?? '').trim() || proposed
   const { on, text } = context.propose({
@@ -106,7 +120,11 @@ function buildOf(config: PlainValue, image: string, lookup: Lookup): Adaptation[
  * Accepts both `KEY: value` and `- KEY=value`. As in Compose, an argument without a value uses the variable of
  * the same name. If that is unset, the argument is omitted and the Dockerfile's default applies.
  */
-function argsOf(config: PlainValue, expand: (text: string) => string, lookup: Lookup): Record<string, string> {
+function argsOf(
+  config: PlainValue,
+  expand: (text: string) => string,
+  lookup: Lookup,
+): Record<string, string> {
   if (config === null || typeof config === 'string') return {}
   const pairs = isList(config)
     ? config.filter((each) => typeof each === 'string').map((each) => expand(each).split(/=(.*)/s))

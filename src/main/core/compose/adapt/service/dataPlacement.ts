@@ -28,7 +28,8 @@ export function pinToData(contexts: readonly RuleContext[]): void {
     .map((context) => ({ scene: context, volumes: localVolumes(context) }))
     .filter(({ volumes }) => volumes.length > 0)
   for (const [index, group] of groupsOf(uses).entries())
-    for (const user of group.users) if (!definitionsOf(user.context).some(hasPlacement)) pin(user, group, index)
+    for (const user of group.users)
+      if (!definitionsOf(user.context).some(hasPlacement)) pin(user, group, index)
 }
 
 function groupsOf(uses: readonly VolumeUser[]): readonly Group[] {
@@ -49,7 +50,9 @@ function groupsOf(uses: readonly VolumeUser[]): readonly Group[] {
           .flatMap(constraintsOf)
           .flatMap((each) => /^node\.hostname\s*==\s*(\S+)$/.exec(each)?.[1] ?? []),
       )
-      const chosen = users.flatMap(({ context: { stack, path } }) => stack.choices[`${path}.${id}`]?.way ?? [])
+      const chosen = users.flatMap(
+        ({ context: { stack, path } }) => stack.choices[`${path}.${id}`]?.way ?? [],
+      )
       return { users, place: hosts[0] ?? chosen[0] ?? null }
     })
 }
@@ -62,7 +65,8 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
   const others = sharing.map((other) => other.context.service ?? '')
   const shared = volumes.filter((volume) => sharing.some((other) => other.volumes.includes(volume)))
   const listed = shared.length > 0 ? shared : volumes
-  const volumesLabel = listed.length === 1 ? `the volume ${listed[0] ?? ''}` : `the volumes ${listed.join(', ')}`
+  const volumesLabel =
+    listed.length === 1 ? `the volume ${listed[0] ?? ''}` : `the volumes ${listed.join(', ')}`
   const nodes = nodesFor(group, stack)
   // Assign groups round-robin. Prefer workers, because a full disk on a manager can stop the cluster.
   const workers = nodes.filter((name) => !stack.managers.includes(name))
@@ -106,7 +110,9 @@ function nodesFor({ users }: Group, { nodes, managers }: RuleContext['stack']): 
 }
 
 function hasSingleReplica(context: RuleContext): boolean {
-  const replicas = definitionsOf(context).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'replicas') ?? [])
+  const replicas = definitionsOf(context).flatMap(
+    ({ node }) => textIn(mapIn(node, 'deploy'), 'replicas') ?? [],
+  )
   return Number(expandVariables(context, replicas.at(-1) ?? '1')) <= 1
 }
 

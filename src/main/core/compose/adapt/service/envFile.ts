@@ -55,7 +55,8 @@ function values(context: RuleContext): void {
     }
     const rewritten = rewriteEnv(text, state, externalLookup)
     multiline.push(...rewritten.multiline)
-    if (rewritten.differs) copies.push({ item, original, ...chooseCopyPath(context, original, copyHeader + rewritten.text) })
+    if (rewritten.differs)
+      copies.push({ item, original, ...chooseCopyPath(context, original, copyHeader + rewritten.text) })
   }
   const multilineNames = [...new Set(multiline)].join(', ')
   const multilineWarning = `${multilineNames}: multiline values are not supported in a stack’s env file and were left unchanged.`
@@ -87,7 +88,11 @@ function values(context: RuleContext): void {
 const pathOf = (item: unknown): string | null => textOf(isMap(item) ? valueOf(item, 'path') : item)
 
 /** For example `db.swarm.env`, next to the original. The `.env` suffix signals that it may contain secrets. */
-function chooseCopyPath(context: RuleContext, original: string, text: string): Omit<EnvFileCopy, 'item' | 'original'> {
+function chooseCopyPath(
+  context: RuleContext,
+  original: string,
+  text: string,
+): Omit<EnvFileCopy, 'item' | 'original'> {
   const stem = original.replace(/\.env$/, '')
   for (let count = 1; ; count++) {
     const written = `${stem}.swarm${count === 1 ? '' : count}.env`
@@ -112,7 +117,10 @@ function environmentOf({ node }: RuleContext): ReadonlyMap<string, string | null
 }
 
 /** Stack variables may be secret or change later, so they stay as references and are not inlined. */
-function createExternalLookup({ stack }: RuleContext, environment: ReadonlyMap<string, string | null>): EscapedLookup {
+function createExternalLookup(
+  { stack }: RuleContext,
+  environment: ReadonlyMap<string, string | null>,
+): EscapedLookup {
   const inFile = dotEnvOf(stack.source)
   return (name) => {
     const value = stack.lookup(name)
@@ -178,7 +186,11 @@ interface RewrittenEnv {
 }
 
 /** @param externalLookup takes precedence over values set earlier in the env files */
-function rewriteEnv(text: string, { values, unresolved }: EnvState, externalLookup: EscapedLookup): RewrittenEnv {
+function rewriteEnv(
+  text: string,
+  { values, unresolved }: EnvState,
+  externalLookup: EscapedLookup,
+): RewrittenEnv {
   const lines: string[] = []
   const multiline: string[] = []
   let differs = false

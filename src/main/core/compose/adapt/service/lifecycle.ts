@@ -26,13 +26,16 @@ export function recordOneOffServices({ node, stack }: RuleContext): void {
     if (condition === 'service_completed_successfully') stack.runOnce.add(name)
 }
 
-function parseDependencies(value: PlainValue): readonly { readonly name: string; readonly condition: string }[] {
+function parseDependencies(
+  value: PlainValue,
+): readonly { readonly name: string; readonly condition: string }[] {
   if (Array.isArray(value)) {
     return value.flatMap((name) => (typeof name === 'string' ? [{ name, condition: 'service_started' }] : []))
   }
   if (value === null || typeof value !== 'object') return []
   return Object.entries(value).map(([name, setting]) => {
-    const condition = setting !== null && typeof setting === 'object' && 'condition' in setting ? setting['condition'] : null
+    const condition =
+      setting !== null && typeof setting === 'object' && 'condition' in setting ? setting['condition'] : null
     return { name, condition: typeof condition === 'string' ? condition : 'service_started' }
   })
 }
@@ -140,7 +143,8 @@ export function proposeRestartPolicy(context: RuleContext): void {
     // Use the last key's position, so that this is listed after the service's more important changes.
     at: node.items.findLast(({ key }) => file.place(key) !== null)?.key,
   })
-  if (way === 'once') setKey(ensureMap(node, 'deploy', 'restart_policy'), 'condition', plainScalar('on-failure'))
+  if (way === 'once')
+    setKey(ensureMap(node, 'deploy', 'restart_policy'), 'condition', plainScalar('on-failure'))
 }
 
 function hasPolicy({ node }: RuleContext): boolean {

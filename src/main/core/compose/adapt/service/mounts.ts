@@ -69,7 +69,8 @@ function adaptMount(context: RuleContext, item: unknown, index: number): readonl
   if (isSizeConverted) return [item]
   const mount = resolveMount(context, item)
   if (mount === null || !isRelative(mount.source)) {
-    if (mount?.source.startsWith('/') === true && !isDockerSocket(mount.source)) reportAbsoluteBind(context, mount, item)
+    if (mount?.source.startsWith('/') === true && !isDockerSocket(mount.source))
+      reportAbsoluteBind(context, mount, item)
     return [item]
   }
   return adaptRelativeBind(context, item, index, mount)
@@ -126,7 +127,8 @@ function adaptVolumeDriver(context: RuleContext): void {
     const name = typeof mount === 'string' ? (mount.split(':', 1)[0] ?? '') : ''
     if (!/^[A-Za-z0-9][\w.-]*$/.test(name) || !String(mount).includes(':')) continue
     const volume = ensureMap(context.stack.main, 'volumes', name)
-    if (!hasKey(volume, 'driver') && !hasKey(volume, 'external')) setKey(volume, 'driver', plainScalar(driver))
+    if (!hasKey(volume, 'driver') && !hasKey(volume, 'external'))
+      setKey(volume, 'driver', plainScalar(driver))
   }
 }
 
@@ -236,7 +238,9 @@ function parseTmpfs(context: RuleContext, text: string): TmpfsMount {
   const bytes = parseBytes(given.findLast((option) => option.startsWith('size='))?.slice(5) ?? '')
   // Swarm applies these options to every tmpfs mount anyway.
   const defaultOptions = /^(rw|nosuid|nodev|noexec|mode=0?1777)$/
-  const unsupported = given.filter((option) => !defaultOptions.test(option) && !(bytes !== null && option.startsWith('size=')))
+  const unsupported = given.filter(
+    (option) => !defaultOptions.test(option) && !(bytes !== null && option.startsWith('size=')),
+  )
   return { target, bytes, unsupported }
 }
 

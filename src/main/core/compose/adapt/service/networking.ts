@@ -59,7 +59,9 @@ function warnIfAddressUsed({ stack, service, file, path }: RuleContext, address:
   const usages = [...stack.services].flatMap(([name, definitions]) =>
     name === service
       ? []
-      : definitions.flatMap(({ node }) => findUsages(plainOf(node), address).map((usage) => `${name}.${usage}`)),
+      : definitions.flatMap(({ node }) =>
+          findUsages(plainOf(node), address).map((usage) => `${name}.${usage}`),
+        ),
   )
   if (usages.length === 0) return
   stack.problems.push({
@@ -77,7 +79,10 @@ function findUsages(value: PlainValue, text: string): readonly string[] {
   if (value === null) return []
   if (typeof value === 'string') return value.split(/[^\w.:]+|:(?=\d+$)/).includes(text) ? [''] : []
   const entries: readonly (readonly [string, PlainValue])[] = Array.isArray(value)
-    ? value.map((each: PlainValue) => [typeof each === 'string' ? (/^(\w+)=/.exec(each)?.[1] ?? '') : '', each])
+    ? value.map((each: PlainValue) => [
+        typeof each === 'string' ? (/^(\w+)=/.exec(each)?.[1] ?? '') : '',
+        each,
+      ])
     : Object.entries(value)
   return [
     ...new Set(
@@ -120,7 +125,8 @@ function adaptNetworkMode(context: RuleContext): void {
     const name = `node_${mode}`
     setKey(node, 'networks', list([plainScalar(name)]))
     const existing = ensureMap(context.stack.main, 'networks')
-    if (!hasKey(existing, name)) setKey(existing, name, mapping({ external: plainScalar('true'), name: plainScalar(mode) }))
+    if (!hasKey(existing, name))
+      setKey(existing, name, mapping({ external: plainScalar('true'), name: plainScalar(mode) }))
     if (mode === 'host' && hasKey(node, 'ports')) {
       const ports = context.propose({
         key: 'ports',
@@ -134,7 +140,8 @@ function adaptNetworkMode(context: RuleContext): void {
     return
   }
   const other = /^(service|container):(.+)$/.exec(mode)
-  if (other?.[1] === 'service' && isVpn(context, other[2] ?? '')) return adaptVpnClient(context, key, other[2] ?? '')
+  if (other?.[1] === 'service' && isVpn(context, other[2] ?? ''))
+    return adaptVpnClient(context, key, other[2] ?? '')
   const { on } = context.propose({
     key,
     effect: other === null ? 'dropped' : 'refused',
@@ -157,7 +164,9 @@ function adaptNetworkMode(context: RuleContext): void {
 /** Guesses whether a service is a VPN gateway for the services that share its network. */
 const isVpn = ({ stack }: RuleContext, name: string): boolean =>
   (stack.services.get(name) ?? []).some(({ node }) => {
-    const settings = JSON.stringify(['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))))
+    const settings = JSON.stringify(
+      ['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))),
+    )
     return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(settings)
   })
 

@@ -17,7 +17,14 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
     if (hasKey(item, 'host_ip')) {
-      const { way } = proposePortBinding(context, item, index, address ?? '', textIn(item, 'target') ?? '', false)
+      const { way } = proposePortBinding(
+        context,
+        item,
+        index,
+        address ?? '',
+        textIn(item, 'target') ?? '',
+        false,
+      )
       if (way === 'inside') return []
       dropKey(item, 'host_ip')
     }

@@ -70,7 +70,11 @@ describe('a private key', () => {
     ['a.pfx', 'x'],
     ['id_ed25519', pem('OPENSSH PRIVATE KEY')],
   ])('becomes a secret at the same path, readable only by its owner: %s', (name, text) => {
-    const { told: adaptation, uses, data } = adaptMount('image: web', `./${name}:/run/${name}`, { [name]: text })
+    const {
+      told: adaptation,
+      uses,
+      data,
+    } = adaptMount('image: web', `./${name}:/run/${name}`, { [name]: text })
     const source = name.replace('.', '_')
     expect(adaptation?.title).toBe(`./${name} becomes a secret`)
     expect(uses).toEqual({ secrets: [{ source, target: `/run/${name}`, mode }] })

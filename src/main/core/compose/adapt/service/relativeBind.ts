@@ -7,7 +7,18 @@ import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../names.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
-import { list, mapping, quoted, seqIn, setKey, textIn, textOf, ensureMap, plainScalar, dropKey } from '../yamlNodes.ts'
+import {
+  list,
+  mapping,
+  quoted,
+  seqIn,
+  setKey,
+  textIn,
+  textOf,
+  ensureMap,
+  plainScalar,
+  dropKey,
+} from '../yamlNodes.ts'
 import { resolveMount, parseMount, targetOf, type Mount } from './mount.ts'
 
 /**
@@ -23,7 +34,9 @@ export function dropOverriddenMounts(context: RuleContext): void {
   const kept = mounts.items.filter((item, index) => {
     const overrides = (each: unknown): boolean =>
       targetOf(each) === targetOf(item) && (isRelativeBind(context, each) || isRelativeBind(context, item))
-    const override = later.findLast((definition) => seqIn(definition.node, 'volumes')?.items.some(overrides) === true)
+    const override = later.findLast(
+      (definition) => seqIn(definition.node, 'volumes')?.items.some(overrides) === true,
+    )
     if (override === undefined) return true
     context.propose({
       key: 'volumes',
@@ -40,10 +53,12 @@ export function dropOverriddenMounts(context: RuleContext): void {
   else mounts.items = kept
 }
 
-const isRelativeBind = (context: RuleContext, item: unknown): boolean => /^[.~]/.test(resolveMount(context, item)?.source ?? '')
+const isRelativeBind = (context: RuleContext, item: unknown): boolean =>
+  /^[.~]/.test(resolveMount(context, item)?.source ?? '')
 
 /** Extensions of files that applications usually only read. */
-const configFilePattern = /\.(conf|cfg|cnf|ini|ya?ml|json|toml|properties|sh|sql|env|xml|pem|crt|key|p12|pfx)$/
+const configFilePattern =
+  /\.(conf|cfg|cnf|ini|ya?ml|json|toml|properties|sh|sql|env|xml|pem|crt|key|p12|pfx)$/
 /** Folders that applications write to. They cannot become configs, which are read-only. */
 const dataFolderPattern =
   /(^|\/)([^/]*(data|db)|var\/(lib|log|mail|cache)|cache|logs?|uploads?|media|files|storage|state|backups?|letsencrypt|acme|certs?|volumes?|repos(itories)?|www|workspace|root|home)(\/|$)/i
@@ -64,7 +79,12 @@ function pathInBuild({ stack, service }: RuleContext, projectPath: string): stri
 }
 
 /** Returns the replacement for the mount, or an empty list if it is removed. */
-export function adaptRelativeBind(context: RuleContext, item: unknown, index: number, mount: Mount): readonly unknown[] {
+export function adaptRelativeBind(
+  context: RuleContext,
+  item: unknown,
+  index: number,
+  mount: Mount,
+): readonly unknown[] {
   const { source, target } = mount
   const path = source.replace(/^(\.\/)+/, '').replace(/\/$/, '') || '.'
   const projectPath = toProjectPath(context, path)
@@ -72,11 +92,14 @@ export function adaptRelativeBind(context: RuleContext, item: unknown, index: nu
   const isOneFile = mountedFiles.some((file) => file.path === projectPath)
   const inBuild = path.startsWith('~') ? null : pathInBuild(context, projectPath)
   const isCode =
-    inBuild !== null && ![inBuild, target].some((each) => nonCodePattern.test(each)) && !configFilePattern.test(inBuild)
+    inBuild !== null &&
+    ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
+    !configFilePattern.test(inBuild)
   const previous = context.stack.mounted.get(path)
   const isReadOnly =
     mount.readOnly ||
-    (!writableFilePattern.test(path) && (configFilePattern.test(path) || (isOneFile && areSecrets(mountedFiles)))) ||
+    (!writableFilePattern.test(path) &&
+      (configFilePattern.test(path) || (isOneFile && areSecrets(mountedFiles)))) ||
     (!isOneFile &&
       ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
       mountedFiles.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
@@ -94,7 +117,8 @@ export function adaptRelativeBind(context: RuleContext, item: unknown, index: nu
     ...shareChoices(context),
     { id: 'bind', label: 'A folder that you create on the nodes' },
   ]
-  const defaultOption = canUseConfigs && isReadOnly ? 'configs' : isOneFile || /\.[a-z]{1,5}$/.test(path) ? 'bind' : 'local'
+  const defaultOption =
+    canUseConfigs && isReadOnly ? 'configs' : isOneFile || /\.[a-z]{1,5}$/.test(path) ? 'bind' : 'local'
   const option = isCode ? 'out' : (previous?.way ?? defaultOption)
   const choice = context.propose({
     key: 'volumes',
@@ -147,13 +171,17 @@ export function adaptRelativeBind(context: RuleContext, item: unknown, index: nu
       ),
     ]
   }
-  if (previous?.way === choice.way && previous?.volume) return [plainScalar(`${previous.volume}:${target}${readOnly}`)]
+  if (previous?.way === choice.way && previous?.volume)
+    return [plainScalar(`${previous.volume}:${target}${readOnly}`)]
   const name = uniqueName(context.stack.main, 'volumes', nameFromPath(path))
   if (previous === undefined) context.stack.mounted.set(path, { way: choice.way, volume: name })
   if (choice.way === 'local') context.stack.localVolumes.add(name)
   const share =
     choice.way === 'local'
-      ? mapping({ driver: plainScalar('local'), labels: mapping({ [folderLabel]: plainScalar(projectPath) }) })
+      ? mapping({
+          driver: plainScalar('local'),
+          labels: mapping({ [folderLabel]: plainScalar(projectPath) }),
+        })
       : shareVolume(context, choice.way, entered)
   setKey(ensureMap(context.stack.main, 'volumes'), name, share)
   return [plainScalar(`${name}:${target}${readOnly}`)]
@@ -162,7 +190,8 @@ export function adaptRelativeBind(context: RuleContext, item: unknown, index: nu
 /** Excludes Compose and env files if the whole project is mounted, so that they are not served by accident. */
 function filesIn({ stack }: RuleContext, projectPath: string): readonly StackFile[] {
   const files = [...stack.files.values()]
-  if (projectPath !== '.') return files.filter(({ path }) => path === projectPath || path.startsWith(`${projectPath}/`))
+  if (projectPath !== '.')
+    return files.filter(({ path }) => path === projectPath || path.startsWith(`${projectPath}/`))
   return files.filter(({ path }) => !stack.compose.includes(path) && !path.endsWith('.env'))
 }
 
@@ -181,7 +210,8 @@ function bindHint(option: string | null, kept: string): string {
     return kept.includes('secret')
       ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. For another user, set uid on the secret.'
       : 'Configs are read-only copies of the current files.'
-  if (option === 'bind') return 'Enter an absolute path, and create it on every node that can run the service.'
+  if (option === 'bind')
+    return 'Enter an absolute path, and create it on every node that can run the service.'
   if (option === 'local')
     return 'Any of its files that were added to the stack are copied to the volume on the first deploy.'
   return 'Enter the server and path, and copy the files that the service needs to the share.'
@@ -239,7 +269,8 @@ function mountAsFileObject(context: RuleContext, file: StackFile, target: string
     return path.endsWith(base) && toProjectPath(context, path) === file.path
   })
   const path = rebasePath(file.path, '', foldersOf(context)[1])
-  const name = existing === undefined ? uniqueName(main, kind, nameFromPath(path)) : (textOf(existing.key) ?? '')
+  const name =
+    existing === undefined ? uniqueName(main, kind, nameFromPath(path)) : (textOf(existing.key) ?? '')
   if (existing === undefined) setKey(all, name, mapping({ file: plainScalar(path) }))
   const use = mapping({ source: plainScalar(name), target: plainScalar(target) })
   if (kind === 'secrets') {

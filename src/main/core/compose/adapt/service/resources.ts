@@ -26,7 +26,12 @@ export function adaptResources(context: RuleContext): void {
   dropDevices(context)
 }
 
-function moveResource(context: RuleContext, key: string, section: 'limits' | 'reservations', to: string): void {
+function moveResource(
+  context: RuleContext,
+  key: string,
+  section: 'limits' | 'reservations',
+  to: string,
+): void {
   const { node } = context
   const value = textIn(node, key)
   if (!hasKey(node, key)) return
@@ -47,7 +52,11 @@ function moveResource(context: RuleContext, key: string, section: 'limits' | 're
   if (!on) return
   dropKey(node, key)
   if (isUnlimited || existing !== null) return
-  setKey(ensureMap(node, 'deploy', 'resources', section), to, to === 'pids' ? plainScalar(value) : quoted(value))
+  setKey(
+    ensureMap(node, 'deploy', 'resources', section),
+    to,
+    to === 'pids' ? plainScalar(value) : quoted(value),
+  )
 }
 
 /** `cpus` equals cpu_quota divided by cpu_period. */

@@ -201,7 +201,8 @@ function moveProxyLabels(context: RuleContext): void {
 function adaptTraefikProvider(context: RuleContext): void {
   const { node } = context
   const [, tag = '3'] =
-    /(?:^|\/)traefik(?::v?(\d+))?(?:[.@-]|$)/.exec(expandVariables(context, textIn(node, 'image') ?? '')) ?? []
+    /(?:^|\/)traefik(?::v?(\d+))?(?:[.@-]|$)/.exec(expandVariables(context, textIn(node, 'image') ?? '')) ??
+    []
   const command = valueOf(node, 'command')
   const environment = valueOf(node, 'environment')
   const scalars = [
@@ -214,7 +215,11 @@ function adaptTraefikProvider(context: RuleContext): void {
   ].filter((each) => isScalar(each))
   const texts = scalars.map((each) => textOf(each) ?? '')
   const dockerProviderPattern = /(--providers\.|^TRAEFIK_PROVIDERS_)docker(?=[._=\s]|$)/gi
-  if (!texts.some((text) => text.search(dockerProviderPattern) !== -1) || texts.some((text) => /swarm/i.test(text))) return
+  if (
+    !texts.some((text) => text.search(dockerProviderPattern) !== -1) ||
+    texts.some((text) => /swarm/i.test(text))
+  )
+    return
   const isBeforeV3 = Number(tag) < 3
   const { on } = context.propose({
     key: 'command',

@@ -19,7 +19,9 @@ export function dropUnsupportedKeys(
       idSuffix: parentPath === '' ? name : `${parentPath}.${name}`,
       effect: support.effect,
       title:
-        support.effect === 'refused' ? `${name} is not supported in Swarm and is removed` : `${name} is dropped`,
+        support.effect === 'refused'
+          ? `${name} is not supported in Swarm and is removed`
+          : `${name} is dropped`,
       reason: support.reason,
       hint: support.hint,
       switchable: !support.failsDeploy,

@@ -27,7 +27,10 @@ it('makes all copied mounts read-only with :ro', () => {
 })
 
 it('keeps the service’s own mount at the same target', () => {
-  expect(inheritedMounts('db', ['/srv/a:/a/', '/srv/b:/b'], ['${A:-x}:/a'])).toEqual(['${A:-x}:/a', '/srv/b:/b'])
+  expect(inheritedMounts('db', ['/srv/a:/a/', '/srv/b:/b'], ['${A:-x}:/a'])).toEqual([
+    '${A:-x}:/a',
+    '/srv/b:/b',
+  ])
 })
 
 it('uses the merged definitions of both services', () => {

@@ -31,7 +31,10 @@ function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
 }
 
 /** As in Compose, later env files override earlier ones, and the including file's variables override both. */
-function variablesFor({ file, stack }: RuleContext, envFiles: readonly string[]): ReadonlyMap<string, string> {
+function variablesFor(
+  { file, stack }: RuleContext,
+  envFiles: readonly string[],
+): ReadonlyMap<string, string> {
   const { files, source, included } = stack
   const scoped = envFiles.flatMap((path) => {
     const found = files.get(path)
@@ -88,8 +91,7 @@ export function inlineIncludedVariables(context: RuleContext): void {
 /** Using a default lets the loader convert the value to the type of its key: string, number or boolean. */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
-  if (isAlternative || /[$}]/.test(value))
-    return substitute(raw, () => value).text.replaceAll('$', '$$$$')
+  if (isAlternative || /[$}]/.test(value)) return substitute(raw, () => value).text.replaceAll('$', '$$$$')
   if (value !== '') return `\${${name}:-${value}}`
   // With a colon, an empty value counts as unset.
   return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
@@ -98,7 +100,11 @@ function withDefault(raw: string, name: string, value: string): string {
 /** Also matches `$$`, so that an escaped dollar sign does not start a variable. */
 const variablePattern = /\$(?:\$|\{([A-Za-z_]\w*)[^{}]*\}|([A-Za-z_]\w*))/g
 
-function warnMissingEnvFiles(context: RuleContext, paths: readonly string[], envFiles: readonly string[]): void {
+function warnMissingEnvFiles(
+  context: RuleContext,
+  paths: readonly string[],
+  envFiles: readonly string[],
+): void {
   const { file, node, stack } = context
   const missing = envFiles.filter((path) => !stack.files.has(path))
   if (missing.length === 0) return

@@ -4,7 +4,11 @@ import type { RuleContext } from '../ruleContext.ts'
 import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../yamlNodes.ts'
 
 /** A Swarm-compatible file keeps its version unless a change requires a later one. */
-export function adaptVersions(files: readonly RuleContext[], services: readonly RuleContext[], isChanged: boolean): void {
+export function adaptVersions(
+  files: readonly RuleContext[],
+  services: readonly RuleContext[],
+  isChanged: boolean,
+): void {
   const needed = Math.max(8, ...services.map(requiredMinorVersion))
   for (const file of files) adaptVersion(file, needed, isChanged)
 }

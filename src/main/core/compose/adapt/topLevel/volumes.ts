@@ -14,7 +14,8 @@ export function adaptVolume(context: RuleContext, name: string): void {
     if (isLocal) stack.localVolumes.add(name)
     return
   }
-  const toNodePath = (text: string | null): string => pathOnNodes(stack.stack, folder ?? '', (text ?? '').trim())
+  const toNodePath = (text: string | null): string =>
+    pathOnNodes(stack.stack, folder ?? '', (text ?? '').trim())
   const { on, way, text } = context.propose({
     key: folder === null ? 'volumes' : 'driver_opts',
     idSuffix: 'driver',
@@ -22,7 +23,8 @@ export function adaptVolume(context: RuleContext, name: string): void {
     title: (choice) => {
       const saved = findSavedShare(context, choice.way)
       if (saved !== null) return `The volume ${name} is stored on the share ${saved.name}`
-      if (choice.way === 'bind') return `The volume ${name} uses the folder ${toNodePath(choice.text)} on the node`
+      if (choice.way === 'bind')
+        return `The volume ${name} uses the folder ${toNodePath(choice.text)} on the node`
       return choice.way === 'nfs' || choice.way === 'cifs'
         ? `The volume ${name} is stored on ${choice.text || (choice.way === 'nfs' ? 'an NFS share' : 'a CIFS share')}`
         : `The volume ${name} is local to each node${folder === null ? '' : ` and no longer uses ${folder}`}`

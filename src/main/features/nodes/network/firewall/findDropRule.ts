@@ -19,7 +19,11 @@ export interface DropRuleMatch {
 }
 
 /** Compares a node's rules before and after the test. Returns null if no rule seems responsible. */
-export function findDropRule(before: FirewallRules, after: FirewallRules, dropped: DroppedPackets): DropRuleMatch | null {
+export function findDropRule(
+  before: FirewallRules,
+  after: FirewallRules,
+  dropped: DroppedPackets,
+): DropRuleMatch | null {
   const keyOf = ({ rule, place }: DropRule): string => `${JSON.stringify(place)} ${rule}`
   const previousCounts = new Map(before.drops.map((each) => [keyOf(each), each.packets]))
   const candidates = after.drops.flatMap((each) => {
@@ -30,11 +34,16 @@ export function findDropRule(before: FirewallRules, after: FirewallRules, droppe
   const increased = best(
     candidates.filter(
       (each) =>
-        each.packets !== null && each.packets - (previousCounts.get(keyOf(each)) ?? 0) >= Math.ceil(dropped.count / 2),
+        each.packets !== null &&
+        each.packets - (previousCounts.get(keyOf(each)) ?? 0) >= Math.ceil(dropped.count / 2),
     ),
   )
   if (increased !== undefined)
-    return { rule: increased.rule, place: resolveLocation(increased.place, after.frontend), isConfirmed: true }
+    return {
+      rule: increased.rule,
+      place: resolveLocation(increased.place, after.frontend),
+      isConfirmed: true,
+    }
   // Among rules without counters, prefer one that names the port. Otherwise blame the firewall as a whole.
   const uncounted = candidates.filter(({ packets }) => packets === null)
   const named = best(uncounted.filter(({ fit }) => fit > 0))
@@ -43,7 +52,11 @@ export function findDropRule(before: FirewallRules, after: FirewallRules, droppe
   const first = uncounted[0]
   if (first === undefined) return null
   const isPolicy = first.rule.startsWith('type ')
-  return { rule: isPolicy ? first.rule : '', place: resolveLocation(first.place, after.frontend), isConfirmed: false }
+  return {
+    rule: isPolicy ? first.rule : '',
+    place: resolveLocation(first.place, after.frontend),
+    isConfirmed: false,
+  }
 }
 
 /** Scores one point each for naming the port and the peer. Returns null if the rule is for other traffic. */

@@ -52,7 +52,11 @@ export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<Blocke
 const idOf = ({ at, direction }: BlockedRoute, label: string): string => `open:${at.id}:${direction}:${label}`
 
 /** @param groups the blocked routes, grouped by port */
-function remedyOf(blocked: BlockedRoute, label: string, groups: readonly (readonly BlockedRoute[])[]): Remedy {
+function remedyOf(
+  blocked: BlockedRoute,
+  label: string,
+  groups: readonly (readonly BlockedRoute[])[],
+): Remedy {
   const { at, direction, rules } = blocked
   const opened = groups.flatMap((portRoutes) => {
     const [first] = portRoutes
@@ -75,7 +79,10 @@ function remedyOf(blocked: BlockedRoute, label: string, groups: readonly (readon
   }
 }
 
-function peersOf(routes: readonly BlockedRoute[], { at, rules: { prefixLength } }: BlockedRoute): readonly string[] {
+function peersOf(
+  routes: readonly BlockedRoute[],
+  { at, rules: { prefixLength } }: BlockedRoute,
+): readonly string[] {
   const peers = [...new Set(routes.map(({ peer }) => peer))]
   if (peers.length <= MAX_LISTED_PEERS || prefixLength === null || at.address.includes(':')) return peers
   const network = subnetOf(at.address, prefixLength)

@@ -18,8 +18,13 @@ export interface FirewallCommands {
 
 const isIpv6 = (address: string): boolean => address.includes(':')
 
-export function getOpenPortCommands(location: RuleLocation, { proto, port, peers, direction }: PortOpening): FirewallCommands {
-  const forEachPeer = (build: (peer: string) => readonly [command: string, undo: string]): FirewallCommands => {
+export function getOpenPortCommands(
+  location: RuleLocation,
+  { proto, port, peers, direction }: PortOpening,
+): FirewallCommands {
+  const forEachPeer = (
+    build: (peer: string) => readonly [command: string, undo: string],
+  ): FirewallCommands => {
     const all = peers.map(build)
     return { commands: all.map(([command]) => command), undo: all.map(([, undo]) => undo) }
   }

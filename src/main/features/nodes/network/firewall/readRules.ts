@@ -54,7 +54,11 @@ part end
 `
 
 /** Returns null without root access or if the node does not respond. @throws only the signal's reason */
-export async function readRules(host: Host, address: string, signal: AbortSignal): Promise<FirewallRules | null> {
+export async function readRules(
+  host: Host,
+  address: string,
+  signal: AbortSignal,
+): Promise<FirewallRules | null> {
   try {
     const shell = await host.shell(signal)
     const { stdout } = await shell.run(script(address), { signal, asRoot: true })
@@ -78,7 +82,9 @@ export function parseRules(output: string): FirewallRules | null {
   const [id = '', version = '', name = '', like = ''] = getSection('os').split('|')
   const [, bits] = / inet6? \S+\/(\d+)/.exec(getSection('own')) ?? []
   const [zone = '', ...rich] = getSection('firewalld').split('\n')
-  const coveredFamilies = new Set(iptablesTools.flatMap((tool) => (getSection(tool) === '' ? [] : [tool.slice(0, -6)])))
+  const coveredFamilies = new Set(
+    iptablesTools.flatMap((tool) => (getSection(tool) === '' ? [] : [tool.slice(0, -6)])),
+  )
   return {
     os: { id, version, name, like: like.split(' ').filter((each) => each !== '') },
     prefixLength: bits === undefined ? null : Number(bits),

@@ -5,7 +5,11 @@ import { engineRequest, parseJsonMessages } from '../../../../core/docker/engine
 import { getStreamError } from '../../../../core/docker/streamFailure.ts'
 
 /** @returns the cause as a clause, or null if the pull now succeeds. Never rejects. */
-export async function explainPullFailure(engine: Engine, image: string, signal: AbortSignal): Promise<string | null> {
+export async function explainPullFailure(
+  engine: Engine,
+  image: string,
+  signal: AbortSignal,
+): Promise<string | null> {
   const query = { fromImage: /[@:][^/]*$/.test(image) ? image : `${image}:latest` }
   const request = { method: 'POST', path: '/images/create', query, about: `image ${image}` } as const
   const response = await engineRequest(engine, request, signal).catch((error: unknown) => ({

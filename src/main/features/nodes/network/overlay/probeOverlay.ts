@@ -50,7 +50,10 @@ export interface OverlayProbeResult {
 }
 
 /** Runs the whole test, including cleanup. Errors: `image.unresolved`, `engine.failed`, `timeout`. */
-export async function probeOverlay(plan: OverlayProbeOptions, signal: AbortSignal): Promise<OverlayProbeResult> {
+export async function probeOverlay(
+  plan: OverlayProbeOptions,
+  signal: AbortSignal,
+): Promise<OverlayProbeResult> {
   const { engine, id, report } = plan
   await removeTestServices(engine, id, signal)
   const result = await fetchAll(plan, signal).catch(async (error: unknown) => {
@@ -88,7 +91,9 @@ async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise
   )
   report('Sending requests between all containers')
   const found = await Promise.all(tasks.map((task) => probeFromTask(plan, task, tasks, signal)))
-  const skippedNodes = tasks.flatMap(({ nodeId }, index) => (found[index] === null ? [names.get(nodeId) ?? nodeId] : []))
+  const skippedNodes = tasks.flatMap(({ nodeId }, index) =>
+    found[index] === null ? [names.get(nodeId) ?? nodeId] : [],
+  )
   return { pairs: found.flatMap((pairs) => pairs ?? []), skippedNodes }
 }
 
@@ -110,9 +115,14 @@ async function probeFromTask(
       ATTEMPTS_PER_ROUND,
     )
     try {
-      const { stdout } = await execInContainer(await getNodeEngine(source.nodeId), source.containerId, ['sh', '-c', script], {
-        signal,
-      })
+      const { stdout } = await execInContainer(
+        await getNodeEngine(source.nodeId),
+        source.containerId,
+        ['sh', '-c', script],
+        {
+          signal,
+        },
+      )
       for (const { address, result } of parseFetchResults(stdout.toString())) found.set(address, result)
     } catch (error) {
       if (signal.aborted || !canSkipNode(source.nodeId)) throw error

@@ -7,7 +7,13 @@ import { defineAction } from '../../../../core/actions/define.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../../core/actions/steps.ts'
 import { streamOutput } from '../../../../core/actions/streamOutput.ts'
 import type { NodeTools } from '../../tools.ts'
-import { isMtuProblem, probeOverlay, checkOverlayResult, isWorking, type OverlayProbeResult } from './probeOverlay.ts'
+import {
+  isMtuProblem,
+  probeOverlay,
+  checkOverlayResult,
+  isWorking,
+  type OverlayProbeResult,
+} from './probeOverlay.ts'
 
 /** Label value that identifies the leftovers of an interrupted test. */
 const testId = 'network-test'
@@ -81,7 +87,10 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     }
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },
-      follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal) },
+      follow: {
+        kind: 'steps',
+        run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal),
+      },
       warnings: [],
       undo: null,
       action: { kind, image },

@@ -118,7 +118,9 @@ export async function waitForTestTasks(
 ): Promise<TestTask[]> {
   const readRunning = async (attempt: number): Promise<TestTask[]> => {
     const tasks = await readTasks(engine, test.serviceId, signal)
-    const running = [...nodes.keys()].flatMap((nodeId) => findRunningTask(tasks, nodeId, test.networkId) ?? [])
+    const running = [...nodes.keys()].flatMap(
+      (nodeId) => findRunningTask(tasks, nodeId, test.networkId) ?? [],
+    )
     if (running.length === nodes.size) return running
     options.onCount(running.length)
     if (attempt % 4 === 0) await options.checkNodes()
@@ -197,7 +199,11 @@ function createStartError(name: string, image: string, reason: string | null, me
  * Removes all test services and networks of this setup, including those of interrupted runs. Removing a network
  * fails until its last container is gone, so it is retried for a few seconds.
  */
-export async function removeTestServices(engine: Engine, setupId: string, signal: AbortSignal): Promise<void> {
+export async function removeTestServices(
+  engine: Engine,
+  setupId: string,
+  signal: AbortSignal,
+): Promise<void> {
   const filters = JSON.stringify({ label: [`${verifyLabel}=${setupId}`] })
   const services = await engineRequest(
     engine,

@@ -11,7 +11,10 @@ interface NamedMachine extends RemedyTarget {
   readonly facts: MachineFacts
 }
 
-export function uniqueAddresses(peer: NamedMachine, peers: readonly NamedMachine[]): MachineFacts['addresses'] {
+export function uniqueAddresses(
+  peer: NamedMachine,
+  peers: readonly NamedMachine[],
+): MachineFacts['addresses'] {
   const taken = new Set(
     peers
       .filter((each) => each !== peer)
@@ -26,7 +29,11 @@ const EARLY_SUBNET_COUNT = 16
 /** The first Docker version that supports overlay networks over IPv6 (moby#46790). */
 const minIpv6OverlayVersion = '25.0'
 
-export function compareAddresses(peer: NamedMachine, peers: readonly NamedMachine[], context: ComparisonContext): Finding {
+export function compareAddresses(
+  peer: NamedMachine,
+  peers: readonly NamedMachine[],
+  context: ComparisonContext,
+): Finding {
   const own = addressFinding(peer.facts)
   const [first] = peer.facts.addresses
   if (!first) return own

@@ -2,7 +2,16 @@
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
-import { rootRemedy, blocking, manualRemedy, passed, toRemedyTarget, warning, type RemedyTarget, type Inspection } from './finding.ts'
+import {
+  rootRemedy,
+  blocking,
+  manualRemedy,
+  passed,
+  toRemedyTarget,
+  warning,
+  type RemedyTarget,
+  type Inspection,
+} from './finding.ts'
 import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
 
 const GIB = 1024 ** 3
@@ -67,7 +76,8 @@ export function kernelFinding(inspection: Inspection): Finding {
   const { facts } = inspection.reading
   const { modules, docker } = facts
   const target = toRemedyTarget(inspection)
-  const ipvsMissingText = 'The ip_vs kernel module is missing, so the routing mesh will not work on this server'
+  const ipvsMissingText =
+    'The ip_vs kernel module is missing, so the routing mesh will not work on this server'
   if (modules.vxlan === 'no')
     return blocking(
       'kernel',
@@ -94,7 +104,8 @@ export function kernelFinding(inspection: Inspection): Finding {
     modules.overlay === 'unknown' ? 'overlay' : '',
     modules.ipvs === 'unknown' ? 'ip_vs' : '',
   ].filter((each) => each !== '')
-  if (unknownModules.length > 0) return passed('kernel', `Could not check for kernel modules: ${unknownModules.join(', ')}`)
+  if (unknownModules.length > 0)
+    return passed('kernel', `Could not check for kernel modules: ${unknownModules.join(', ')}`)
   return passed('kernel', 'The overlay, vxlan and ip_vs kernel modules are available')
 }
 

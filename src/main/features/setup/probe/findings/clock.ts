@@ -39,7 +39,8 @@ export function clockFinding(
         ? `The clock is accurate to ${formatSkew(skewMs)}`
         : `The clock is within ${formatSkew(skewMs)} of the other servers, but this computer’s clock differs`,
     )
-  const direction = skewMs > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
+  const direction =
+    skewMs > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
   const text = `The clock is ${formatSkew(skewMs)} ${direction}`
   const remedies = [setClockRemedy(target, skewMs)]
   if (Math.abs(skewMs) <= CLOCK_BLOCKING_MS)

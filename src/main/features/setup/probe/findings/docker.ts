@@ -1,13 +1,23 @@
 // Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { detectIsolatedEngine } from '../machine/engineStatus.ts'
-import { rootRemedy, blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
+import {
+  rootRemedy,
+  blocking,
+  manualRemedy,
+  passed,
+  toRemedyTarget,
+  warning,
+  type Inspection,
+} from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { liveRestoreFinding } from './liveRestore.ts'
 import { dockerService } from './service.ts'
 import { isVersionBelow } from './version.ts'
 
-export const formatDockerVersion = ({ docker: { version, apiVersion } }: Pick<MachineFacts, 'docker'>): string =>
+export const formatDockerVersion = ({
+  docker: { version, apiVersion },
+}: Pick<MachineFacts, 'docker'>): string =>
   `Docker ${version ?? ''}${apiVersion === null ? '' : `, API ${apiVersion}`}`
 
 /** Swarmdeck needs API 1.41, which this version introduced. */
@@ -20,7 +30,13 @@ export function dockerFindings(inspection: Inspection): Finding[] {
   const version = versionFinding(inspection)
   const versionFindings = docker.version === null ? [] : [version]
   if (!docker.running) return [installation, ...versionFindings]
-  return [installation, ...versionFindings, accessFinding(inspection), liveRestoreFinding(inspection), ...firewallBackendFindings(inspection)]
+  return [
+    installation,
+    ...versionFindings,
+    accessFinding(inspection),
+    liveRestoreFinding(inspection),
+    ...firewallBackendFindings(inspection),
+  ]
 }
 
 /** Not blocking: Docker allows nftables in a swarm if `iptables` is off or `swarm-nftables` is on, and its API reports neither. */
@@ -88,7 +104,10 @@ function dockerFinding(inspection: Inspection): Finding {
     )
   if (engine.kind === 'fails' && docker.permitted && engine.error.code !== 'docker.tooOld')
     return blocking('docker', engine.error.message.replace(/\.$/, ''), engine.error.hint, [], engine.error)
-  return passed('docker', docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`)
+  return passed(
+    'docker',
+    docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`,
+  )
 }
 
 function versionFinding(inspection: Inspection): Finding {

@@ -75,9 +75,16 @@ export function rootFinding(inspection: Inspection): Finding {
   if (facts.root === 'root') return passed('root', 'The user has root access')
   const passwordState = classifySudoError(sudoError)
   if (facts.root === 'sudo')
-    return passed('root', `${facts.login} can use sudo ${passwordState === null ? 'without a' : 'with a'} password`)
+    return passed(
+      'root',
+      `${facts.login} can use sudo ${passwordState === null ? 'without a' : 'with a'} password`,
+    )
   const isMissing = /not installed/.test(sudoError)
-  const cause = isMissing ? 'sudo is not installed' : passwordState === null ? 'sudo denied access' : sudoPasswordMessages[passwordState]
+  const cause = isMissing
+    ? 'sudo is not installed'
+    : passwordState === null
+      ? 'sudo denied access'
+      : sudoPasswordMessages[passwordState]
   const text = `${facts.login} cannot become root: ${cause}`
   const reason =
     'Without root access, Swarmdeck can detect problems but cannot fix them or read firewall rules.'
@@ -94,7 +101,10 @@ export function rootFinding(inspection: Inspection): Finding {
   ])
   if (passwordState === null) return found
   // This error makes the page prompt for the sudo password.
-  const error = new AppError('host.rootNeeded', `${text}.`, { hint: reason, details: { sudo: passwordState } })
+  const error = new AppError('host.rootNeeded', `${text}.`, {
+    hint: reason,
+    details: { sudo: passwordState },
+  })
   return { ...found, error: error.toData() }
 }
 

@@ -12,7 +12,8 @@ export interface SwarmContext {
 
 const dockerErrorPrefix = ' Docker reports: '
 /** Recovers Docker's error message from an earlier finding. */
-export const extractSwarmError = (finding: Finding | undefined): string => finding?.reason.split(dockerErrorPrefix)[1] ?? ''
+export const extractSwarmError = (finding: Finding | undefined): string =>
+  finding?.reason.split(dockerErrorPrefix)[1] ?? ''
 
 export function swarmFinding(
   target: RemedyTarget,

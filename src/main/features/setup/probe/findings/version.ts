@@ -11,7 +11,8 @@ export function compareVersions(one: string, other: string): number {
   return 0
 }
 
-export const isVersionBelow = (version: string, minimum: string): boolean => compareVersions(version, minimum) < 0
+export const isVersionBelow = (version: string, minimum: string): boolean =>
+  compareVersions(version, minimum) < 0
 
 /** Numbers releases consecutively. Everything before 20.10 counts as 21, and 20.10 counts as 22. */
 export const releaseIndex = (version: string): number => {

@@ -42,15 +42,21 @@ export async function inspectMachine(
 }
 
 /** Runs the script again as root if sudo needs a password and it is known. Throws shell errors. */
-export async function readMachine(shell: Shell, now: () => number, signal: AbortSignal): Promise<MachineReading> {
+export async function readMachine(
+  shell: Shell,
+  now: () => number,
+  signal: AbortSignal,
+): Promise<MachineReading> {
   const sentAt = now()
   let receivedAt: number | null = null
   const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
   const read = parseMachine(stdout)
   // The script prints the time first. Assume that it was sampled halfway through the round trip.
-  const clockOffsetMs = read.time === null ? null : Math.round(read.time - (sentAt + (receivedAt ?? now())) / 2)
+  const clockOffsetMs =
+    read.time === null ? null : Math.round(read.time - (sentAt + (receivedAt ?? now())) / 2)
   const userReading = { ...read, facts: { ...read.facts, clockOffsetMs } }
-  if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null) return userReading
+  if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null)
+    return userReading
   try {
     // Read the root-only facts, but keep the user's identity and permissions from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
@@ -88,7 +94,10 @@ export function findingsOf(inspection: Inspection): Finding[] {
 }
 
 const timeoutFinding = (host: Host): Finding => {
-  const error = new AppError('timeout', `${host.address} did not respond within ${INSPECT_TIMEOUT_MS / 1000} s.`)
+  const error = new AppError(
+    'timeout',
+    `${host.address} did not respond within ${INSPECT_TIMEOUT_MS / 1000} s.`,
+  )
   return blocking('ssh', error.message.replace(/\.$/, ''), error.hint, [], error)
 }
 

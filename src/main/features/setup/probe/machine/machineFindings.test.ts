@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { finding, type Finding } from '../../../../../shared/model/setup.ts'
 import type { Inspection } from '../findings/finding.ts'
-import { respondingEngine, failingEngine, loadInspection } from '../../../../../testing/setup/inspectionFixture.ts'
+import {
+  respondingEngine,
+  failingEngine,
+  loadInspection,
+} from '../../../../../testing/setup/inspectionFixture.ts'
 import { findingsOf } from './inspectMachine.ts'
 
 const findingFor = (inspection: Inspection, about: Finding['about']): Finding => {
@@ -93,19 +97,26 @@ describe('server findings', () => {
   })
 
   it('blocks rootless Docker and versions older than 20.10', () => {
-    expect(findingFor(loadInspection('debianSid', respondingEngine({ version: '19.03.15' })), 'dockerVersion')).toMatchObject({
+    expect(
+      findingFor(loadInspection('debianSid', respondingEngine({ version: '19.03.15' })), 'dockerVersion'),
+    ).toMatchObject({
       severity: 'blocking',
       text: 'Docker 19.03.15 is older than 20.10',
       remedies: [{ label: 'Upgrade Docker', runnable: false }],
     })
-    expect(findingFor(loadInspection('debianSid', respondingEngine({ security: ['name=rootless'] })), 'docker')).toMatchObject({
+    expect(
+      findingFor(loadInspection('debianSid', respondingEngine({ security: ['name=rootless'] })), 'docker'),
+    ).toMatchObject({
       severity: 'blocking',
       text: 'Docker is running in rootless mode',
     })
   })
 
   it('warns about the nftables backend, which swarm mode rejects', () => {
-    const inspection = loadInspection('debianSid', respondingEngine({ firewallBackend: 'nftables+firewalld' }))
+    const inspection = loadInspection(
+      'debianSid',
+      respondingEngine({ firewallBackend: 'nftables+firewalld' }),
+    )
     expect(findingFor(inspection, 'firewallBackend')).toMatchObject({
       severity: 'warning',
       remedies: [{ runnable: false }],
@@ -137,7 +148,10 @@ describe('server findings', () => {
       ['pending', /Still joining/],
     ] as const) {
       const one = findingFor(
-        loadInspection('debianSid', respondingEngine({ swarm: { ...swarm, LocalNodeState: state, Error: 'no route' } })),
+        loadInspection(
+          'debianSid',
+          respondingEngine({ swarm: { ...swarm, LocalNodeState: state, Error: 'no route' } }),
+        ),
         'swarm',
       )
       expect(one.severity).toBe('blocking')
@@ -146,7 +160,9 @@ describe('server findings', () => {
   })
 
   it('detects swarm membership from the certificate while Docker is down', () => {
-    expect(findingFor(loadInspection('debian12Manager', failingEngine('docker.notRunning')), 'swarm')).toMatchObject({
+    expect(
+      findingFor(loadInspection('debian12Manager', failingEngine('docker.notRunning')), 'swarm'),
+    ).toMatchObject({
       severity: 'blocking',
       text: 'Already a manager of swarm yk86uy2rbzbn, according to its node certificate',
     })
@@ -154,9 +170,15 @@ describe('server findings', () => {
 
   it('checks disk space, memory, MTU and hostname', () => {
     const alpine = loadInspection('alpine320', respondingEngine())
-    expect(findingFor(alpine, 'disk')).toMatchObject({ severity: 'blocking', text: '1.1 GiB of 2.9 GiB free' })
+    expect(findingFor(alpine, 'disk')).toMatchObject({
+      severity: 'blocking',
+      text: '1.1 GiB of 2.9 GiB free',
+    })
     expect(findingFor(alpine, 'memory').severity).toBe('fine')
-    expect(findingFor(alpine, 'hostname')).toMatchObject({ severity: 'warning', text: 'The hostname is localhost' })
+    expect(findingFor(alpine, 'hostname')).toMatchObject({
+      severity: 'warning',
+      text: 'The hostname is localhost',
+    })
     expect(findingFor(alpine, 'hostname').remedies[0]?.commands).toEqual([
       'hostname node-7',
       'echo node-7 > /etc/hostname',
@@ -185,7 +207,10 @@ describe('server findings', () => {
       reading: { ...inspection.reading, facts: { ...inspection.reading.facts, clockOffsetMs } },
     })
     expect(findingFor(at(-900), 'clock').severity).toBe('fine')
-    expect(findingFor(at(-4200), 'clock')).toMatchObject({ severity: 'warning', text: 'The clock is 4.2 s behind' })
+    expect(findingFor(at(-4200), 'clock')).toMatchObject({
+      severity: 'warning',
+      text: 'The clock is 4.2 s behind',
+    })
     const found = findingFor(at(95_300), 'clock')
     expect(found).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
     expect(found.remedies.map(({ commands: lines }) => lines[0])).toEqual([
