@@ -253,7 +253,7 @@ echo Composer\\Semver\\Comparator::greaterThan('2.10', '2.9') ? 'hello from Comp
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>3.5.6</version>
+    <version>3.5.16</version>
   </parent>
   <groupId>example</groupId>
   <artifactId>shop</artifactId>
