@@ -111,7 +111,7 @@ function readOptionsOrPrintUsage(): HeadlessOptions | null {
 }
 
 function loadToken({ tokenFile }: HeadlessOptions): { token: string; tokenFile: string | null } {
-  const file = { option: '--token-file', credential: 'swarmdeck.token', fresh: generateToken }
+  const file = { option: '--token-file', credential: 'swarmdeck.token', generate: generateToken }
   const stored = readPrivateFile(file, tokenFile, process.env)
   if (stored === null) return { token: generateToken(), tokenFile: null }
   if (!tokenPattern.test(stored.text))
@@ -122,7 +122,7 @@ function loadToken({ tokenFile }: HeadlessOptions): { token: string; tokenFile: 
 }
 
 function openSecretStore({ keyFile }: HeadlessOptions): SecretStore {
-  const file = { option: '--key-file', credential: 'swarmdeck.key', fresh: generateKey }
+  const file = { option: '--key-file', credential: 'swarmdeck.key', generate: generateKey }
   const stored = readPrivateFile(file, keyFile, process.env)
   if (stored === null)
     return sessionSecrets('The browser host saves secrets only if it is started with --key-file FILE.')

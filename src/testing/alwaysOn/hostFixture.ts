@@ -30,7 +30,7 @@ export async function waitForEnd(client: Client, id: string): Promise<Operation>
     const operation = operations.find((each) => each.id === id)
     if (operation !== undefined && operation.state !== 'running') return operation
   }
-  throw new Error('The operation did not end.')
+  throw new Error('The operation did not finish.')
 }
 
 /** Makes polling depend on `advance` instead of the clock. */

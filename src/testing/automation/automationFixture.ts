@@ -59,7 +59,7 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
   return {
     automation: new Automation(deps),
     deps,
-    book: ruleStore,
+    ruleStore,
     database: store.database,
     started,
     /** Finishes the action that started last. Resolves after the runner has started the next one or recorded the run. */

@@ -71,7 +71,7 @@ afterEach(() => {
 
 const cluster = (id: string, name: string, overrides: Parameters<typeof sampleState>[0]) => {
   const state = { ...sampleState(overrides), link: connected }
-  return { id, name, demo: false, state, health: clusterHealth(state), figures: null, failures: () => [] }
+  return { id, name, demo: false, state, health: clusterHealth(state), metrics: null, failures: () => [] }
 }
 const nodes = (down: readonly string[]) => [
   sampleManager('m1', true, true),
@@ -196,7 +196,7 @@ it('does not resolve the alert of a down node that turns out to have left the sw
   const [down] = clusters
   const state = {
     ...down!.state,
-    strains: [{ kind: 'lost', id: 'w1', amount: 0, left: 0, hasLeft: true }] as const,
+    pressures: [{ kind: 'lost', id: 'w1', amount: 0, left: 0, hasLeft: true }] as const,
   }
   clusters = [{ ...down!, state, health: clusterHealth(state) }]
   for (const passed of [2, 3, 5]) alerts.evaluate(startTime + passed * MINUTE_MS)
@@ -256,7 +256,7 @@ it('does not fire or resolve other alerts while the cluster is unreachable', () 
   alerts.evaluate(startTime)
   alerts.evaluate(startTime + MINUTE_MS)
   const [cluster] = clusters
-  const error = { code: 'link.lost', message: 'The cable was cut.', hint: '', retryable: true } as const
+  const error = { code: 'link.lost', message: 'The connection was lost.', hint: '', retryable: true } as const
   const link = {
     state: 'reconnecting',
     since: '',

@@ -100,7 +100,7 @@ export function evaluateSelfRules(
       const check = rule.on ? checkOf(rule) : null
       if (check === null || check === 'unknown') return []
       const { subject = 'self', ...found } = check
-      return [{ rule, key: `${rule.id} ${subject}`, found: { ...found, ruleName: rule.name, link: null } }]
+      return [{ rule, key: `${rule.id} ${subject}`, details: { ...found, ruleName: rule.name, link: null } }]
     }),
     isUnknown: (key) => rules.some((rule) => key.startsWith(`${rule.id} `) && checkOf(rule) === 'unknown'),
   }
@@ -132,7 +132,7 @@ const observeFindings = (
       rule,
       key: `${rule.id} ${link?.id ?? subject ?? 'cluster'} ${topicOf(kind)}`,
       finding: kind,
-      found: { ruleName: rule.name, severity, text: asSentence(text, link), because, remedy, link },
+      details: { ruleName: rule.name, severity, text: asSentence(text, link), because, remedy, link },
     }))
 
 /**
@@ -153,7 +153,7 @@ const observeFailures = (
     .map((failure) => ({
       rule,
       key: `${rule.id} ${failure.about}`,
-      found: {
+      details: {
         ruleName: rule.name,
         severity: 'degraded',
         text: failure.text,

@@ -64,7 +64,7 @@ export function createAlertsFeature(
             isOffline: clusters.isOffline(id),
             state,
             health,
-            figures: metrics.latest(id),
+            metrics: metrics.latest(id),
             failures,
           },
         ]

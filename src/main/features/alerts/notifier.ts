@@ -201,9 +201,9 @@ function findDueMessages(
       now,
     )
   return [
-    ...(isFiring ? [{ cluster, state: 'firing' as const, news: [...unsent, ...reminders] }] : []),
+    ...(isFiring ? [{ cluster, state: 'firing' as const, notifications: [...unsent, ...reminders] }] : []),
     ...(resolutions.length > 0 && (isLast || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
-      ? [{ cluster, state: 'resolved' as const, news: resolutions }]
+      ? [{ cluster, state: 'resolved' as const, notifications: resolutions }]
       : []),
   ]
 }

@@ -31,7 +31,7 @@ const PLAN_TIMEOUT_MS = 60_000
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
 interface AlwaysOnFeatureDeps
-  extends Pick<MoveDeps, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
+  extends Pick<MoveDeps, 'stacks' | 'savedCredentials'>, Pick<HandoverDeps, 'journal' | 'rules'> {
   /** A client of this process. */
   readonly localClient: () => Client
   readonly adoptCredentials: Registries['adopt']

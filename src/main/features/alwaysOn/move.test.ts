@@ -112,9 +112,9 @@ describe('moving a cluster', () => {
     })
     const parts = {
       ...core,
-      own: local.client,
+      localClient: local.client,
       stacks: { ...toolsWith({}).stacks, revisions: revisionTable(core.store.database) },
-      keptLogin: () => null,
+      savedCredentials: () => null,
       heartbeat,
       handovers,
     }

@@ -16,7 +16,7 @@ import { gitServerOf, isLocalRepository, redactUrl } from '../../core/git/gitAdd
 import { owners } from '../../core/store/secrets.ts'
 import { isInterruption, type RemoteHost } from './remoteHost.ts'
 
-export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'keptLogin'> {
+export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'savedCredentials'> {
   readonly stacks: StackStores
 }
 

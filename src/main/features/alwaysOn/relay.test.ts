@@ -9,11 +9,11 @@ async function startRelay() {
   onTestFinished(() => stop.abort())
   const items = relay.forward(async () => local, stop.signal)
   const { value } = await items.next()
-  return { relay, far: remote, items, stop, id: String(value.id) }
+  return { relay, remote, items, stop, id: String(value.id) }
 }
 
 it('relays frames in order in both directions, including the last ones before the host disconnects', async () => {
-  const { relay, far: remote, items, id } = await startRelay()
+  const { relay, remote, items, id } = await startRelay()
   remote.onMessage((frame) => remote.send(`re ${frame}`))
   relay.send(id, '1')
   relay.send(id, '2')
@@ -25,7 +25,7 @@ it('relays frames in order in both directions, including the last ones before th
 })
 
 it('closes the connection to the host when the UI disconnects', async () => {
-  const { far: remote, items, stop } = await startRelay()
+  const { remote, items, stop } = await startRelay()
   const next = items.next()
   stop.abort()
   expect((await next).done).toBe(true)

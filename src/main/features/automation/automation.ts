@@ -206,7 +206,7 @@ export class Automation {
   followed(): FollowedStack[] {
     return followedStacks(this.#deps, this.#runner).map((stack) => ({
       ...stack,
-      look: async (signal, ...rest) => {
+      check: async (signal, ...rest) => {
         try {
           await stack.check(signal, ...rest)
         } catch (error) {

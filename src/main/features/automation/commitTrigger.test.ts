@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000
 
 type Fixture = Awaited<ReturnType<typeof testAutomation>>
 let automation: Fixture['automation']
-let ruleStore: Fixture['book']
+let ruleStore: Fixture['ruleStore']
 let started: Fixture['started']
 let finish: Fixture['finish']
 let id: string
@@ -16,7 +16,7 @@ let branchState: StackBranchStatus | Error
 beforeEach(async () => {
   const commits = () =>
     branchState instanceof Error ? Promise.reject(branchState) : Promise.resolve(branchState)
-  ;({ automation, book: ruleStore, started, finish } = await testAutomation({ commits }))
+  ;({ automation, ruleStore, started, finish } = await testAutomation({ commits }))
   vi.useFakeTimers({ toFake: ['Date'] })
   const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]
   const draft = { connectionId: 'c1', name: 'Follow', on: true, overlap: 'skip', actions } as const

@@ -21,7 +21,7 @@ export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedSt
     if (!on || when.kind !== 'commit' || action?.kind !== 'stack.deployNewest') return []
     if (!deps.isConnected(connectionId)) return []
     const check = (signal: AbortSignal) => checkCommits(deps, runner, rule, action.stack, signal)
-    return [{ id, connectionId, stack: action.stack, look: check }]
+    return [{ id, connectionId, stack: action.stack, check }]
   })
 }
 

@@ -133,7 +133,7 @@ export function createAutomationFeature(
             range === 'day' ? 'lately' : 'week',
             signal,
           )
-          const snapshot = { state, figures: metrics.latest(connectionId) }
+          const snapshot = { state, metrics: metrics.latest(connectionId) }
           const capacity = getCapacity(snapshot, 'service', when.figure, service.id)
           const since = Date.now() - (range === 'day' ? 1 : 7) * DAY_MS
           return previewLoad(when, history, capacity, since)

@@ -45,7 +45,7 @@ export class LoadTrigger {
     state.measuredAt = load.at
     const change = state.scaler.next(when, load) - load.replicas
     const usage = `${when.figure === 'cpu' ? 'CPU' : 'memory'} at ${Math.round(load.percent)}%`
-    const { placed, reasons } = change > 0 ? load.checkCapacity(change) : { placed: change, why: [] }
+    const { placed, reasons } = change > 0 ? load.checkCapacity(change) : { placed: change, reasons: [] }
     const shortage =
       placed === change ? null : `No node has room for another task: ${formatList(reasons, 3) || 'none fits'}`
     if (placed !== 0) {

@@ -46,7 +46,7 @@ function measure({ service, isSynced = true, isPartial, ageMinutes = 0, cpu = [2
   const tasks = cpu.map((cpuPercent) => ({ ...UNMEASURED_TASK, cpuPercent }))
   const at = new Date(Date.now() - ageMinutes * 60_000).toISOString()
   const sources = {
-    clusters: { picture: () => state, completePicture: () => (isPartial === true ? null : state) },
+    clusters: { snapshot: () => state, fullSnapshot: () => (isPartial === true ? null : state) },
     metrics: { latest: () => ({ at, tasksOf: () => tasks }) },
   }
   return measureLoad(sources, 'c1', 'web', 'cpu')

@@ -32,7 +32,7 @@ afterEach(() => void vi.useRealTimers())
 
 async function setup(...args: Parameters<typeof testAutomation>) {
   const fixture = await testAutomation(...args)
-  const { automation, book: ruleStore } = fixture
+  const { automation, ruleStore } = fixture
   return {
     ...fixture,
     add: (fields: Partial<AutomationDraft> = {}) => automation.rules.add({ ...draft, ...fields }, testCaller),
@@ -67,12 +67,7 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('records a run that could not even start, so that the rule can run again', async () => {
-    const {
-      add,
-      automation,
-      book: ruleStore,
-      finish,
-    } = await setup({
+    const { add, automation, ruleStore, finish } = await setup({
       track: () => {
         throw new AppError('connection.notFound', 'There is no such connection.')
       },
@@ -85,13 +80,7 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('continues after an action that timed out, and skips only the job that is still running', async () => {
-    const {
-      add,
-      checkAfter,
-      started,
-      finish,
-      book: ruleStore,
-    } = await setup({
+    const { add, checkAfter, started, finish, ruleStore } = await setup({
       isJobRunning: (_, action) => action.kind === 'service.restart' && action.service === 'job',
     })
     const { id } = add({ actions: ['stuck', 'job', 'web'].map(restart) })
@@ -103,7 +92,7 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('does not report the last of several actions as the result of the run', async () => {
-    const { add, checkAfter, finish, book: ruleStore } = await setup()
+    const { add, checkAfter, finish, ruleStore } = await setup()
     const { id } = add({ actions: ['web', 'api'].map(restart) })
     checkAfter(1)
     await finish({ detail: 'Updated' })
@@ -115,7 +104,7 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('cancels a run without starting its remaining actions or raising an alert', async () => {
-    const { add, deps, started, book: ruleStore, alerts } = await setup()
+    const { add, deps, started, ruleStore, alerts } = await setup()
     const runner = new Runner(deps)
     const rule = add({ actions: ['a', 'b'].map(restart) })
     runner.start(rule, { trigger: 'manual', why: 'by hand' }, null)
@@ -129,7 +118,7 @@ describe('one rule or action does not block the others', () => {
 describe('waits', () => {
   it('alerts after an hour without the cluster, and still catches up', async () => {
     let isLive = false
-    const { add, checkAfter, problemOf, alerts, book: ruleStore } = await setup({ isConnected: () => isLive })
+    const { add, checkAfter, problemOf, alerts, ruleStore } = await setup({ isConnected: () => isLive })
     const rule = add()
     checkAfter(1)
     expect([problemOf(rule), alerts()]).toEqual(['clusterUnreachable', []])
@@ -143,12 +132,7 @@ describe('waits', () => {
   it('does not react to an alert a day late', async () => {
     let isLive = false
     const raised = { id: 1, since: '2026-05-04T08:00:00.000Z', text: 'node1 is full', nodeId: null }
-    const {
-      add,
-      checkAfter,
-      started,
-      book: ruleStore,
-    } = await setup({
+    const { add, checkAfter, started, ruleStore } = await setup({
       isConnected: () => isLive,
       alertsAfter: (_, __, mark) => (mark.id < raised.id ? [raised] : []),
     })
@@ -162,7 +146,7 @@ describe('waits', () => {
   })
 
   it('waits for the previous run for up to a day, also without catch-up', async () => {
-    const { add, checkAfter, problemOf, book: ruleStore } = await setup({ isJobRunning: () => true })
+    const { add, checkAfter, problemOf, ruleStore } = await setup({ isJobRunning: () => true })
     const rule = add({ overlap: 'wait', when: { ...hourly, catchUp: false } })
     checkAfter(1)
     checkAfter(30)
@@ -186,7 +170,7 @@ describe('waits', () => {
 
 describe('recording runs', () => {
   it('keeps a long run and its result, however many runs are skipped meanwhile', async () => {
-    const { add, checkAfter, started, finish, alerts, book: ruleStore, database } = await setup()
+    const { add, checkAfter, started, finish, alerts, ruleStore, database } = await setup()
     database.exec('PRAGMA synchronous = OFF')
     const { id } = add({ when: { ...hourly, cron: '* * * * *' } })
     for (let minute = 0; minute < MAX_RUNS_PER_RULE + 5; minute += 1) checkAfter(1)
@@ -198,7 +182,7 @@ describe('recording runs', () => {
   })
 
   it('does not record the result of a removed rule in the run that reuses its id', async () => {
-    const { add, deps, automation, book: ruleStore } = await setup()
+    const { add, deps, automation, ruleStore } = await setup()
     const runner = new Runner(deps)
     const removed = add()
     const runId = runner.start(removed, { trigger: 'manual', why: 'by hand' }, null)
@@ -211,7 +195,7 @@ describe('recording runs', () => {
 
   it('saves a result again if the database was not writable', async () => {
     vi.useFakeTimers({ toFake: ['Date', 'setTimeout'] })
-    const { add, automation, database, finish, book: ruleStore } = await setup()
+    const { add, automation, database, finish, ruleStore } = await setup()
     const { id } = add()
     automation.runNow(id)
     database.exec('PRAGMA query_only = ON')
@@ -240,7 +224,7 @@ it('refuses a schedule that is never due', async () => {
 })
 
 it('keeps the alert of a failed run while the next run is in progress', async () => {
-  const { add, checkAfter, finish, alerts, book: ruleStore, automation } = await setup()
+  const { add, checkAfter, finish, alerts, ruleStore, automation } = await setup()
   const { id } = add()
   checkAfter(1)
   const error = new AppError('operation.failed', 'It exited.', { details: { exitCode: 3 } }).toData()
@@ -283,14 +267,7 @@ it('does not scale without current metrics, and alerts if that lasts', async () 
 it('warns before a token expires, then disables its rules before they run', async () => {
   let isExpired = false
   let expiresAt = '2026-06-01T00:00:00.000Z'
-  const {
-    add,
-    checkAfter,
-    problemOf,
-    alerts,
-    started,
-    book: ruleStore,
-  } = await setup({
+  const { add, checkAfter, problemOf, alerts, started, ruleStore } = await setup({
     tokens: () => [{ id: 't1', name: 'mia', expiresAt, isExpired }],
   })
   const rule = add()
@@ -340,7 +317,7 @@ describe('data stored before rules had codes and owners', () => {
     [{ why: 'commit abc1234 “Fix” by mia', commit: 'abc1234' }, 'commit'],
     [{ why: 'CPU at 90 %' }, 'unknown'],
   ])('opens the run %j with the trigger %s', async (reason, trigger) => {
-    const { database, book: ruleStore } = await withStoredRules()
+    const { database, ruleStore } = await withStoredRules()
     const run = { outcome: 'done', detail: '2 of 2 run', log: ['Restarting web'], ruleName: 'x', ...reason }
     const at = '2026-05-04T03:00:00.000Z'
     database
@@ -356,7 +333,7 @@ describe('data stored before rules had codes and owners', () => {
       { id: 't1', name: 'mia', expiresAt: null, isExpired: false },
       { id: 't2', name: 'expired', expiresAt: '2026-01-01T00:00:00.000Z', isExpired: true },
     ]
-    const { deps, book: ruleStore } = await withStoredRules({ tokens: () => tokens })
+    const { deps, ruleStore } = await withStoredRules({ tokens: () => tokens })
     assignLegacyOwners(deps)
     tokens.push({ id: 't3', name: 'ada', expiresAt: null, isExpired: false })
     assignLegacyOwners(deps)

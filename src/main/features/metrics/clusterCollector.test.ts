@@ -41,7 +41,7 @@ let collector: ClusterCollector
 /** Its containers use half a core each, and no memory. */
 const readerOf = (nodeId: string): Reader => ({
   read: async (containers): Promise<Reading> => {
-    if (lost.has(nodeId)) throw new AppError('link.lost', 'The cable was cut.')
+    if (lost.has(nodeId)) throw new AppError('link.lost', 'The connection was lost.')
     reads.push(nodeId)
     const clock = performance.now() / 1000
     return {
@@ -78,7 +78,7 @@ beforeEach(() => {
     connect: async () => {},
     clusterState: () => current,
     open: async (nodeId) => {
-      if (lost.has(nodeId)) throw new AppError('ssh.unreachable', 'No route to it.')
+      if (lost.has(nodeId)) throw new AppError('ssh.unreachable', 'No route to host.')
       return readerOf(nodeId)
     },
     onRound: () => {},

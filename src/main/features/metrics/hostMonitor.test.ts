@@ -14,7 +14,7 @@ it('reports whether SSH and Docker respond on a down node', async () => {
   const engine = await fakeEngine()
   const hosts: Record<string, () => Promise<Host>> = {
     off: async () => {
-      throw new AppError('ssh.unreachable', 'It does not answer.')
+      throw new AppError('ssh.unreachable', 'The host is not responding.')
     },
     stopped: async () => fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.') }),
     apart: async () => fakeHost({ engine: engine.engine }),

@@ -60,7 +60,7 @@ export class HostMonitor {
 
   async #checkHost(id: string, hostname: string, ready: boolean, checkedAt: number): Promise<void> {
     const empty = {
-      askedAt: checkedAt,
+      checkedAt,
       ready,
       clockOffsetMs: null,
       certificate: null,

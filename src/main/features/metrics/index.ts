@@ -53,8 +53,8 @@ export function createMetricsFeature(
     metrics,
     watched,
     tools: ({ id }: ActionTools['connection']) => ({
-      figures: () => metrics.latest(id)?.nodes ?? [],
-      unreached: () => new Set(metrics.latest(id)?.missing.map(({ nodeId }) => nodeId)),
+      nodeMetrics: () => metrics.latest(id)?.nodes ?? [],
+      unreachableNodes: () => new Set(metrics.latest(id)?.missing.map(({ nodeId }) => nodeId)),
     }),
     handlers: { metrics: metricsHandlers(metrics) },
     background: (lease: Lease) =>

@@ -249,7 +249,7 @@ export class Metrics {
         return { times, used: disk[0]?.values ?? [] }
       },
     })
-    let latest: { readonly figures: MetricsSnapshot; readonly state: ClusterState } | null = null
+    let latest: { readonly metrics: MetricsSnapshot; readonly state: ClusterState } | null = null
     const publishPressures = (): void => {
       // OOM kills are reported even if metrics are not being collected.
       if (latest === null)
@@ -257,7 +257,7 @@ export class Metrics {
           connectionId,
           pressures.update({ at: new Date().toISOString(), nodes: [], tasks: [] }),
         )
-      const { figures: metrics, state } = latest
+      const { metrics, state } = latest
       const at = Date.parse(metrics.at)
       setPressures(connectionId, [
         ...disks.explain(pressures.update(metrics), at),
@@ -277,7 +277,7 @@ export class Metrics {
         const samples = toSamples(metrics, state, new Date(last).toISOString())
         last = to
         history.add({ connectionId, from, to, samples, paceMs: metrics.paceMs })
-        latest = { figures: metrics, state }
+        latest = { metrics, state }
         publishPressures()
       },
       onStop: () => {

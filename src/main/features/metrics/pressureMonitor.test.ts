@@ -75,13 +75,13 @@ it('reports the first OOM kill of a whole container, unless it was long ago', ()
 it('shows resource pressure in the cluster health while the node exists', () => {
   const nodes = [node]
   const pressures = new PressureMonitor().update({ at: minutes(0), nodes, tasks: [] })
-  const state = { ...sampleState({ nodes: [sampleNode()], services: [sampleService()] }), strains: pressures }
+  const state = { ...sampleState({ nodes: [sampleNode()], services: [sampleService()] }), pressures }
   expect(clusterHealth(state)).toMatchObject({
     overall: 'degraded',
     reasons: [
       { kind: 'diskFull', text: 'node1 has 5 GiB of disk left', link: { kind: 'node', id: 'node1' } },
     ],
   })
-  const gone = { ...sampleState({ nodes: [sampleNode({ id: 'other' })] }), strains: pressures }
+  const gone = { ...sampleState({ nodes: [sampleNode({ id: 'other' })] }), pressures }
   expect(clusterHealth(gone).overall).toBe('healthy')
 })

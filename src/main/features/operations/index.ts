@@ -59,7 +59,7 @@ export function createOperationsFeature(
     operations,
     journal: unfinished,
     tools: ({ id }: ActionTools['connection']) => ({
-      secondTasks: {
+      replicaJournal: {
         note: (task: Parameters<ReplicaJournal['note']>[0]) => replicaStore.save(id, task),
         forget: (serviceId: string) => replicaStore.remove(id, serviceId),
         pins: pins.journal(id),

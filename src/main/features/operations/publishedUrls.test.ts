@@ -22,7 +22,7 @@ it('lists every port of a stack, and avoids nodes without the routing mesh', () 
   expect(describePublishedUrls(deploy, state)).toBe(
     'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',
   )
-  const lacking = { ...state, strains: [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const }
+  const lacking = { ...state, pressures: [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const }
   expect(describePublishedUrls(deploy, lacking)).toContain('http://10.0.0.2:8080')
 })
 

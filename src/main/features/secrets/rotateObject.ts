@@ -93,7 +93,7 @@ function createSummary({ to, affected }: RotationPlan, moved: ReadonlySet<string
       moved.size === 0
         ? `${to} is ready; no service uses it yet`
         : `${pluralize(moved.size, 'service')} ${moved.size === 1 ? 'uses' : 'use'} ${to}`,
-    standing: () => {
+    describeState: () => {
       const movedNames = affected.filter(({ id }) => moved.has(id)).map(({ name }) => name)
       const remaining = affected
         .filter(({ id }) => !moved.has(id))

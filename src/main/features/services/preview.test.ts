@@ -265,7 +265,7 @@ test('creating warns about name and port conflicts, a missing network and insuff
     'There is no network back in the swarm.',
     'Image nginx:latest.',
   ])
-  const lacking = { ...state, strains: [{ kind: 'noMesh', id: 'id-node2', amount: 0, left: 0 }] as const }
+  const lacking = { ...state, pressures: [{ kind: 'noMesh', id: 'id-node2', amount: 0, left: 0 }] as const }
   expect(texts(createPreview(draft, lacking))).toContain('Port 80 will be unreachable on node2.')
 })
 

@@ -16,7 +16,7 @@ export interface ServiceContext {
   /** Includes stopped tasks that are still in the task history. */
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
-  readonly strains?: NonNullable<ClusterState['pressures']>
+  readonly pressures?: NonNullable<ClusterState['pressures']>
   /** All services, for detecting port and name conflicts. */
   readonly services: ReadonlyMap<string, Service>
   /** The tasks of all services, for calculating each node's free capacity. */
@@ -52,7 +52,7 @@ export async function loadServiceContext(
     raw,
     tasks: tasks.get(service.id) ?? [],
     nodes: state.nodes,
-    strains: state.pressures ?? [],
+    pressures: state.pressures ?? [],
     services: state.services,
     clusterTasks: [...state.tasks.values()],
   }

@@ -48,7 +48,7 @@ const getFormatter = ({ kind }: (typeof settings)[keyof typeof settings]): Forma
       ? formatList
       : kind === 'switch' || kind === 'ratio'
         ? formatPlain
-        : settingKinds[kind].shown
+        : settingKinds[kind].format
 
 /** Spec path, stack file name and formatter. Individually editable fields come from the settings table. */
 const scalarFields: ReadonlyArray<readonly [readonly string[], string, Formatter]> = [

@@ -17,7 +17,7 @@ function fakeEngine(start: () => Promise<Readable>, inspect: () => unknown): Eng
   return { docker: { modem: { dial }, getExec: () => ({ start }) } } as unknown as Engine
 }
 
-const lost = new AppError('link.lost', 'The connection broke.')
+const lost = new AppError('link.lost', 'The connection was lost.')
 const exited = { Running: false, ExitCode: 0 }
 const forgotten = new AppError('engine.notFound', 'No such exec.')
 

@@ -13,7 +13,12 @@ import { Session } from './session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'session-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
-const events = { changed: () => {}, began: () => {}, over: () => {}, lifetime: new AbortController().signal }
+const events = {
+  changed: () => {},
+  started: () => {},
+  ended: () => {},
+  lifetime: new AbortController().signal,
+}
 const size = { cols: 80, rows: 24 }
 
 /** Returns a getter for the session's output so far. */
@@ -61,7 +66,7 @@ const stubBackend: Pick<TerminalBackend, 'program' | 'isBusy' | 'hangUp' | 'disc
   program: async () => null,
   isBusy: async () => false,
   hangUp: async () => {},
-  disconnectHint: 'It goes on there.',
+  disconnectHint: 'The shell keeps running on the node.',
 }
 
 test('reports an unresponsive node, keeps the output after a disconnect, and terminates the orphaned shell once it is idle', async () => {
@@ -72,7 +77,7 @@ test('reports an unresponsive node, keeps the output after a disconnect, and ter
   const backend: TerminalBackend = {
     ...stubBackend,
     start: async (mark) => {
-      setImmediate(() => stream.write(`\x1b]777;${mark};12;34;/bin/sh;root;;/bin/sh\x07last words`))
+      setImmediate(() => stream.write(`\x1b]777;${mark};12;34;/bin/sh;root;;/bin/sh\x07final output`))
       return { stream, resize: async () => {}, ended: broken.promise, close: () => stream.destroy() }
     },
     isBusy,
@@ -88,13 +93,13 @@ test('reports an unresponsive node, keeps the output after a disconnect, and ter
   stream.emit('silent', false)
   expect(session.state).toEqual({ state: 'running' })
   stream.end()
-  broken.reject(new AppError('link.lost', 'The link to the node broke.'))
+  broken.reject(new AppError('link.lost', 'The connection to the node was lost.'))
   await finished
   expect(session.state).toMatchObject({
     state: 'failed',
-    error: { code: 'link.lost', hint: 'It goes on there.' },
+    error: { code: 'link.lost', hint: 'The shell keeps running on the node.' },
   })
-  expect(text()).toContain('last words')
+  expect(text()).toContain('final output')
   await vi.advanceTimersByTimeAsync(3_000)
   expect(isBusy).toHaveBeenCalledOnce()
   expect(hangUp).not.toHaveBeenCalled()
@@ -108,7 +113,7 @@ test('buffers input during startup and discards it if the start fails', async ()
   let isReachable = false
   const start = async (): Promise<Pty> => {
     await new Promise((resolve) => setImmediate(resolve))
-    if (!isReachable) throw new AppError('link.lost', 'The link to the node broke.')
+    if (!isReachable) throw new AppError('link.lost', 'The connection to the node was lost.')
     return { stream, resize: async () => {}, ended: Promise.resolve(0), close: () => stream.destroy() }
   }
   const backend: TerminalBackend = { ...stubBackend, start }

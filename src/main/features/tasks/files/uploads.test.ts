@@ -41,7 +41,7 @@ test('applies backpressure to a fast client, and rejects its writes if the uploa
   const sent = buffer.push(Buffer.alloc(3 * 2 ** 20)).finally(() => (isBlocked = false))
   await Promise.resolve()
   expect(isBlocked).toBe(true)
-  buffer.end(new AppError('link.lost', 'The link broke.'))
+  buffer.end(new AppError('link.lost', 'The connection was lost.'))
   await expect(sent).rejects.toMatchObject({ code: 'link.lost' })
   await expect(buffer.push(Buffer.from('x'))).rejects.toMatchObject({ code: 'link.lost' })
 })
