@@ -50,7 +50,7 @@ export function fakeHost(options: {
   const runOrThrow = async (script: string, shellOptions: ShellOptions): Promise<string> => {
     const { code, stdout, stderr } = await run(script, shellOptions)
     if (code === 0) return stdout
-    throw new AppError('host.commandFailed', `A command ended with status ${code}: ${stderr}`, {
+    throw new AppError('host.commandFailed', `A command exited with status ${code}: ${stderr}`, {
       details: { code, said: stderr },
     })
   }

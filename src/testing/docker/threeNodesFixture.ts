@@ -131,8 +131,8 @@ export async function createThreeNodes(): Promise<ThreeNodes> {
       linkDeps: localDeps(folder),
       clusters: {
         all: () => fixture.ids.map((each) => ({ id: each })),
-        way: () => ({ nodeId: fixture.snapshot?.info?.nodeId ?? null, other: null, ...fixture.route }),
-        picture: () => fixture.snapshot,
+        route: () => ({ nodeId: fixture.snapshot?.info?.nodeId ?? null, other: null, ...fixture.route }),
+        snapshot: () => fixture.snapshot,
         engine: async () => engineOf('n1'),
         onChange: (listener) => {
           listeners.add(listener)
@@ -140,7 +140,7 @@ export async function createThreeNodes(): Promise<ThreeNodes> {
         },
       },
       openHost: (to, secrets, getPrompter) => {
-        const unreachable = new AppError('ssh.unreachable', 'It does not answer.')
+        const unreachable = new AppError('ssh.unreachable', 'The host is not responding.')
         const address = hostAddress(to)
         const initial = fixture.machines.get(address) ?? unreachable
         const host = fakeHost({

@@ -18,7 +18,7 @@ test('waits for a lost connection and logs it once', async () => {
   const deps = {
     engine: async () => {
       calls += 1
-      if (calls <= 2) throw new AppError('link.lost', 'The link to lab is lost.')
+      if (calls <= 2) throw new AppError('link.lost', 'The connection to lab was lost.')
       return fake.engine
     },
     nodes: () => new Map(),
@@ -27,7 +27,7 @@ test('waits for a lost connection and logs it once', async () => {
   for await (const status of follow(plan, 'web', deps, new AbortController().signal)) seen.push(status)
   expect(seen.map(({ state }) => state)).toEqual(['running', 'running', 'converged'])
   expect(seen.map(({ log }) => log[0])).toEqual([
-    'Waiting for the cluster: The link to lab is lost.',
+    'Waiting for the cluster: The connection to lab was lost.',
     undefined,
     'Connection restored',
   ])

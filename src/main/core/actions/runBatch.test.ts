@@ -11,7 +11,7 @@ it('reports the distinct messages and hints of all items that failed', async () 
     new AppError('host.commandFailed', 'B refused the login.', { hint: 'Correct the password.' }),
     new AppError('engine.notFound', 'A is gone.', { hint: 'Deploy it.' }),
   ]
-  const items = errors.map((failure) => ({ title: 'Back up', take: () => Promise.reject(failure) }))
+  const items = errors.map((failure) => ({ title: 'Back up', run: () => Promise.reject(failure) }))
   const tools: StepTools = {
     engine: () => Promise.reject(new Error('no engine is needed')),
     state: () => emptyClusterState({ state: 'idle' }),

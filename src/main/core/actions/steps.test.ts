@@ -51,7 +51,8 @@ it('retries server errors only for as long as a leader election can take', async
 })
 
 it('keeps retrying while the connection is lost or the swarm has no leader', async () => {
-  const lost = async (): Promise<string> => Promise.reject(new AppError('link.lost', 'The link is lost.'))
+  const lost = async (): Promise<string> =>
+    Promise.reject(new AppError('link.lost', 'The connection was lost.'))
   const leaderless = async (): Promise<string> =>
     Promise.reject(dockerError(500, 'The swarm does not have a leader.'))
   expect(await resultAfter(30 * MINUTE_MS, lost)).toBeNull()
@@ -59,7 +60,7 @@ it('keeps retrying while the connection is lost or the swarm has no leader', asy
 })
 
 describe('steps with dependencies', () => {
-  const summary = { done: () => 'All done', standing: () => 'Half done' }
+  const summary = { done: () => 'All done', describeState: () => 'Half done' }
   /** A step that finishes after `ms`. */
   const step = (id: string, needs: readonly string[], ms: number, error?: AppError): Step => ({
     id,

@@ -5,7 +5,7 @@ import { sleep, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-const timing = { everyMs: 10, silenceMs: 120, patienceMs: 600 }
+const timing = { intervalMs: 10, silenceMs: 120, timeoutMs: 600 }
 const untilAborted = (signal: AbortSignal): Promise<number> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('aborted'))))
 let stop = (): void => {}
@@ -24,7 +24,7 @@ function watch(link: { ping(signal: AbortSignal): Promise<number>; bytesRead(): 
     },
     { timing },
   )
-  return { beats, dead: dead.promise, isOver: () => hasFailed }
+  return { beats, dead: dead.promise, isDead: () => hasFailed }
 }
 
 describe('a connection', () => {
@@ -54,10 +54,10 @@ describe('a connection', () => {
     await expect.poll(() => errors, { timeout: 10_000 }).toMatchObject([{ code: 'link.lost' }])
   })
   it('stays alive and reports its latency while it responds', async () => {
-    const { beats, isOver } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
+    const { beats, isDead } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
     await sleep(100)
     expect(beats.length).toBeGreaterThan(1)
-    expect(isOver()).toBe(false)
+    expect(isDead()).toBe(false)
   })
   it('is reported as lost when it stops responding', async () => {
     const { dead } = watch({ ping: untilAborted, bytesRead: () => 0 })
@@ -65,9 +65,9 @@ describe('a connection', () => {
   })
   it('survives a delayed ping while other data arrives', async () => {
     let bytes = 0
-    const { isOver, dead } = watch({ ping: untilAborted, bytesRead: () => (bytes += 1) })
+    const { isDead, dead } = watch({ ping: untilAborted, bytesRead: () => (bytes += 1) })
     await sleep(300)
-    expect(isOver()).toBe(false)
+    expect(isDead()).toBe(false)
     await dead // The overall timeout still applies.
   })
   it('is reported as lost with the error of the failed ping', async () => {
@@ -79,9 +79,9 @@ describe('a connection', () => {
   })
   it('is not pinged after the heartbeat stops', async () => {
     let pings = 0
-    const { isOver } = watch({ ping: (signal) => ((pings += 1), untilAborted(signal)), bytesRead: () => 0 })
+    const { isDead } = watch({ ping: (signal) => ((pings += 1), untilAborted(signal)), bytesRead: () => 0 })
     stop()
     await sleep(200)
-    expect([pings, isOver()]).toEqual([1, false])
+    expect([pings, isDead()]).toEqual([1, false])
   })
 })

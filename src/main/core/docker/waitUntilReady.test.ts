@@ -8,7 +8,7 @@ import { waitUntilReady } from './waitUntilReady.ts'
 
 const engine: Engine = { docker: new Dockerode(), apiVersion: '1.51', engineVersion: '28.5.1' }
 const never = new AbortController().signal
-const lost = new AppError('link.lost', 'The link to node1 is lost.')
+const lost = new AppError('link.lost', 'The connection to node1 was lost.')
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())

@@ -63,8 +63,8 @@ export async function withClone<T>(
       limit,
       signal,
       url: inputUrl,
-      what: 'cloned',
-      limitMs: CLONE_TIMEOUT_MS,
+      operation: 'cloned',
+      timeoutMs: CLONE_TIMEOUT_MS,
       env,
     } as const
     const git = (...args: string[]) => runGit(args, run)
@@ -292,7 +292,15 @@ export async function listRefs(
   const url = validateGitAddress(inputUrl)
   if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
   const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
-  const run = { folder: tmpdir(), deps, limit, signal, url, what: 'read', limitMs: QUERY_TIMEOUT_MS } as const
+  const run = {
+    folder: tmpdir(),
+    deps,
+    limit,
+    signal,
+    url,
+    operation: 'read',
+    timeoutMs: QUERY_TIMEOUT_MS,
+  } as const
   const lines = (await runGit(['ls-remote', '--symref', '--', url], run)).split('\n')
   const named = (kind: string): string[] =>
     lines.flatMap((line) => {

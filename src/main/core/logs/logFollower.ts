@@ -242,7 +242,10 @@ export class LogFollower {
         const nodeEngine = (await this.#getNodeEngine?.(signal).catch(() => null)) ?? null
         const engines =
           nodeEngine !== null && this.#target.kind === 'node' ? [[this.#target.id, nodeEngine] as const] : []
-        const context = { ...(await readLogContext(engine, this.#target, signal)), own: new Map(engines) }
+        const context = {
+          ...(await readLogContext(engine, this.#target, signal)),
+          nodeEngines: new Map(engines),
+        }
         this.#syncServices(context, maxStreams(nodeEngine ?? engine), signal)
         if (this.#getNodeEngine !== null) this.#syncContainers(context.tasks, signal)
         this.#checkNodes(context)

@@ -129,7 +129,7 @@ async function readTail(
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {
-      const retryContext = { ...context, own: new Map([[task.nodeId, nodeEngine]]) }
+      const retryContext = { ...context, nodeEngines: new Map([[task.nodeId, nodeEngine]]) }
       return readTail(engine, task, retryContext, { tail, since }, notes, signal)
     }
   }

@@ -121,7 +121,7 @@ it('restores the previous state when a test is aborted', async () => {
 
 it('retries a node when the swarm reports it as ready again', async () => {
   const back = fixture.machines.get('ops@10.0.0.12')!
-  fixture.machines.set('ops@10.0.0.12', new AppError('ssh.unreachable', 'It does not answer.'))
+  fixture.machines.set('ops@10.0.0.12', new AppError('ssh.unreachable', 'The host is not responding.'))
   expect((await fixture.testNode('n2')).state.state).toBe('failed')
   const state = createClusterState('n1', 'n2', 'n3')
   const down = sampleNode({ ...state.nodes.get('n2'), state: 'down' })
@@ -163,7 +163,7 @@ describe('a node that prompts for a one-time code', () => {
     fixture.machines.set('ops@10.0.0.13', new AppError('ssh.authFailed', 'Refused.'))
     const clusters = {
       all: () => [{ id }],
-      picture: () => fixture.snapshot,
+      snapshot: () => fixture.snapshot,
       onChange: (listener: () => void) => {
         for (const _ of [1, 2]) listener()
         return () => {}

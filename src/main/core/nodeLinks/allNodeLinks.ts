@@ -15,8 +15,8 @@ import { nodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
 
 export interface LinkedClusters {
   all(): ReadonlyArray<{ readonly id: string }>
-  way(id: string): CurrentRoute
-  picture(id: string): NodesSnapshot | null
+  route(id: string): CurrentRoute
+  snapshot(id: string): NodesSnapshot | null
   engine(id: string, signal: AbortSignal): Promise<Engine>
   onChange(listener: () => void): () => void
 }
@@ -165,7 +165,7 @@ export class AllNodeLinks implements NodeLinks {
 
   /** Errors: `connection.notFound`. */
   #getLinks(connectionId: string): ClusterNodeLinks {
-    this.#clusters.way(connectionId)
+    this.#clusters.route(connectionId)
     const known = this.#byConnection.get(connectionId)
     if (known) return known
     const clusters = this.#clusters
@@ -175,8 +175,8 @@ export class AllNodeLinks implements NodeLinks {
       secrets: this.#store.secrets,
       openHost: this.#openHost,
       linkDeps: this.#linkDeps,
-      route: () => clusters.way(connectionId),
-      snapshot: () => clusters.picture(connectionId),
+      route: () => clusters.route(connectionId),
+      snapshot: () => clusters.snapshot(connectionId),
       engine: (signal) => clusters.engine(connectionId, signal),
     })
     this.#byConnection.set(connectionId, links)
@@ -191,7 +191,7 @@ export class AllNodeLinks implements NodeLinks {
     for (const id of ids) {
       const known = this.#byConnection.get(id)
       if (known) this.#runInBackground(known.sync())
-      else if (this.#clusters.picture(id)?.synced) this.#getLinks(id)
+      else if (this.#clusters.snapshot(id)?.synced) this.#getLinks(id)
     }
   }
 

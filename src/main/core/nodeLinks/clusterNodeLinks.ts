@@ -392,7 +392,7 @@ export class ClusterNodeLinks {
         if (way === 'connection') return this.#savedHost()
         return endpoint.kind === 'demo'
           ? simulatedHost(hostAddress(endpoint), nodeId, this.#deps.engine)
-          : this.#deps.openHost(endpoint, secrets, node.asker)
+          : this.#deps.openHost(endpoint, secrets, node.getPrompter)
       },
       release: async ({ way }, host) => {
         if (way !== 'connection') await host.close()

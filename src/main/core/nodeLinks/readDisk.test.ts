@@ -47,9 +47,9 @@ it('sorts the categories by size and names the largest item in each', async () =
 
 it('notes that logs require root and measures everything else', async () => {
   const run = () => {
-    throw new AppError('host.rootNeeded', 'ops@n may not become root.')
+    throw new AppError('host.rootNeeded', 'ops@n cannot run commands as root.')
   }
   const { parts, notes } = await readDisk(fakeHost({ engine: engine.engine, run }), never)
   expect(parts.map(({ kind }) => kind)).toEqual(['volumes', 'images', 'buildCache', 'containers'])
-  expect(notes).toEqual(['Container logs: ops@n may not become root.'])
+  expect(notes).toEqual(['Container logs: ops@n cannot run commands as root.'])
 })

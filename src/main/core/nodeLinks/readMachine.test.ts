@@ -87,12 +87,13 @@ describe('readMachine', () => {
   })
   it('notes that the certificate needs root', async () => {
     const run = (script: string, asRoot: boolean) => {
-      if (asRoot) throw new AppError('host.rootNeeded', 'ops@n may not become root: there is no sudo.')
+      if (asRoot)
+        throw new AppError('host.rootNeeded', 'ops@n cannot run commands as root: sudo is not installed.')
       return shellOf(script, asRoot)
     }
     const machine = await readMachine(fakeHost({ engine: engine.engine, run }), never)
     expect(machine).toMatchObject({ certificate: null, kernel: '6.1.0', uptimeSeconds: 3600.25 })
-    expect(machine.notes).toEqual(['Certificate: ops@n may not become root: there is no sudo.'])
+    expect(machine.notes).toEqual(['Certificate: ops@n cannot run commands as root: sudo is not installed.'])
   })
   it('returns the shell’s details while Docker is down', async () => {
     const host = fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.'), run: shellOf })

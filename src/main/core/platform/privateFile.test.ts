@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 let made = 0
-const token = { option: '--token-file', credential: 'swarmdeck.token', fresh: () => `T${(made += 1)}` }
+const token = { option: '--token-file', credential: 'swarmdeck.token', generate: () => `T${(made += 1)}` }
 
 it('creates a private file and reuses it', () => {
   const path = join(folder, 'new', 'token')

@@ -27,8 +27,8 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
         matches: names.startsWith('|1|') ? hashedName(names) : namePatterns(names),
         keyType,
         key,
-        place: `${file}:${index + 1}`,
-        isBehind: names.includes(jumpSeparator),
+        location: `${file}:${index + 1}`,
+        isJumpScoped: names.includes(jumpSeparator),
       },
     ]
   })

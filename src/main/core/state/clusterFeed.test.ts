@@ -215,7 +215,12 @@ describe('the cluster feed', () => {
     link.connect()
     await feed.synced(controller.signal)
     const changes = collect()
-    const error = { code: 'link.lost', message: 'The link broke.', hint: '', retryable: true } as const
+    const error = {
+      code: 'link.lost',
+      message: 'The connection was interrupted.',
+      hint: '',
+      retryable: true,
+    } as const
     const since = new Date().toISOString()
     const outage = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
     link.become({ state: 'reconnecting', ...outage })

@@ -271,16 +271,16 @@ export class ClusterFeed {
     this.#publish({ ...this.#snapshot, state: { ...this.state, goneAddress: gone } })
   }
 
-  setPressures(strains: readonly ResourcePressure[]): void {
-    if (isDeepStrictEqual(this.#pressures, strains)) return
-    this.#pressures = strains
-    this.#publish({ ...this.#snapshot, state: { ...this.state, pressures: strains } })
+  setPressures(pressures: readonly ResourcePressure[]): void {
+    if (isDeepStrictEqual(this.#pressures, pressures)) return
+    this.#pressures = pressures
+    this.#publish({ ...this.#snapshot, state: { ...this.state, pressures } })
   }
 
-  setBrokenRoutes(brokenWays: readonly BrokenRoute[]): void {
-    if (isDeepStrictEqual(this.#brokenRoutes, brokenWays)) return
-    this.#brokenRoutes = brokenWays
-    this.#publish({ ...this.#snapshot, state: { ...this.state, brokenRoutes: brokenWays } })
+  setBrokenRoutes(brokenRoutes: readonly BrokenRoute[]): void {
+    if (isDeepStrictEqual(this.#brokenRoutes, brokenRoutes)) return
+    this.#brokenRoutes = brokenRoutes
+    this.#publish({ ...this.#snapshot, state: { ...this.state, brokenRoutes } })
   }
 
   setShares(shares: readonly MountedShare[]): void {

@@ -38,7 +38,7 @@ export interface ManagerFinder {
   savedName(connectionId: string): string | null
   couldLead(connectionId: string): boolean
   otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null>
-  proveManagers(connectionId: string): void
+  verifyManagerRoutes(connectionId: string): void
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
 }
 
@@ -391,7 +391,7 @@ export class Clusters {
         savedName: () => this.#managers()?.savedName(id) ?? null,
         couldLead: () => this.#managers()?.couldLead(id) ?? false,
         find: async (signal) => (await this.#managers()?.otherManager(id, signal)) ?? null,
-        prepare: () => this.#managers()?.proveManagers(id),
+        prepare: () => this.#managers()?.verifyManagerRoutes(id),
         goneAddress: (signal) => this.goneAddress(id, signal),
       },
       this.#linkDeps,

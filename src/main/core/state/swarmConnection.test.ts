@@ -9,7 +9,7 @@ import { SwarmConnection, type ManagerConnection } from './swarmConnection.ts'
 const at = (host: string): Endpoint => endpoint.parse({ kind: 'ssh', host, user: 'root' })
 const noSecrets = { hops: [null] }
 const node2: FallbackManager = { nodeId: 'n2', name: 'node2', endpoint: at('10.0.0.12'), secrets: noSecrets }
-const silence = new AppError('link.lost', 'Nothing has been heard from the engine for 5 s.').toData()
+const silence = new AppError('link.lost', 'The engine has not responded for 5 s.').toData()
 
 /** A connection whose state the test sets. */
 class FakeLink implements ManagerConnection {
@@ -103,7 +103,7 @@ afterEach(async () => {
   vi.useRealTimers()
 })
 
-const saved = (): FakeLink => links[0] ?? expect.fail('no link was opened')
+const saved = (): FakeLink => links[0] ?? expect.fail('no connection was opened')
 const inUse = (): string | undefined =>
   link.state.state === 'connected' ? (link.state.failover?.to ?? 'saved') : link.state.state
 const advance = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000)
@@ -162,7 +162,7 @@ test('reports a locked saved manager, and uses it only if the user requests it',
   link.connect()
   saved().lost()
   await advance(5)
-  savedError = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  savedError = new AppError('swarm.locked', 'The swarm on node1 has been locked since its engine started.')
   saved().up()
   await advance(60)
   expect(link.state).toMatchObject({ failover: { answers: true, error: { code: 'swarm.locked' } } })
@@ -207,7 +207,7 @@ test('does not fail over after an authentication failure or a manual disconnect'
 })
 
 test('immediately leaves a manager that cannot read the swarm, but lets the user switch back', async () => {
-  const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  const locked = new AppError('swarm.locked', 'The swarm on node1 has been locked since its engine started.')
   savedError = locked
   link.connect()
   couldLead = false
@@ -227,7 +227,7 @@ test('immediately leaves a manager that cannot read the swarm, but lets the user
 })
 
 test('returns to the saved manager if the fallback cannot read the swarm either', async () => {
-  const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  const locked = new AppError('swarm.locked', 'The swarm on node1 has been locked since its engine started.')
   link.connect()
   saved().lost()
   await advance(5)

@@ -38,22 +38,21 @@ export interface SwarmConnectionDeps {
   readonly check: (engine: Engine, signal: AbortSignal) => Promise<void>
 }
 
-/** Milliseconds. */
 export const failoverTiming = {
   /** A manager that responded this recently may only be restarting, so failover waits. */
-  patience: 4_000,
-  /** The delay between two searches. Doubles up to `longestRest`. */
-  rest: 5_000,
-  longestRest: 60_000,
+  restartGraceMs: 4_000,
+  /** The delay between two searches. Doubles up to `maxSearchDelayMs`. */
+  searchDelayMs: 5_000,
+  maxSearchDelayMs: 60_000,
   /** How often the saved manager is checked once it responds again. */
-  check: 2_000,
+  checkIntervalMs: 2_000,
   /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
-  steady: 15_000,
-  /** Each failure within `remembered` after a failback doubles `steady`, up to this limit. */
-  longestSteady: 300_000,
-  remembered: 600_000,
+  stableMs: 15_000,
+  /** Each failure within `flapWindowMs` after a failback doubles `stableMs`, up to this limit. */
+  maxStableMs: 300_000,
+  flapWindowMs: 600_000,
   /** After failback, requests on the old connection get this long to finish. */
-  drain: 30_000,
+  drainTimeoutMs: 30_000,
 } as const
 
 interface Fallback {
@@ -82,7 +81,7 @@ export class SwarmConnection {
   #wasDisconnected = false
   /** The user chose the saved manager, regardless of its state. */
   #isSavedForced = false
-  #stableMs: number = failoverTiming.steady
+  #stableMs: number = failoverTiming.stableMs
   #returnedAt = -Infinity
   #state: LinkState
 
@@ -209,15 +208,15 @@ export class SwarmConnection {
     this.#wasDisconnected = true
     this.#isSavedForced = false
     if (this.#fallback !== null || this.#search !== null) return
-    const waitMs = lastLiveAt === null ? 0 : lastLiveAt + failoverTiming.patience - Date.now()
+    const waitMs = lastLiveAt === null ? 0 : lastLiveAt + failoverTiming.restartGraceMs - Date.now()
     this.#startSearch(Math.max(0, waitMs))
   }
 
   /** @param waitMs how long to wait first, in case the saved manager comes back */
   #startSearch(waitMs: number): void {
-    if (performance.now() - this.#returnedAt < failoverTiming.remembered)
-      this.#stableMs = Math.min(this.#stableMs * 2, failoverTiming.longestSteady)
-    else this.#stableMs = failoverTiming.steady
+    if (performance.now() - this.#returnedAt < failoverTiming.flapWindowMs)
+      this.#stableMs = Math.min(this.#stableMs * 2, failoverTiming.maxStableMs)
+    else this.#stableMs = failoverTiming.stableMs
     this.#returnedAt = -Infinity
     const search = new AbortController()
     this.#search = search
@@ -226,7 +225,7 @@ export class SwarmConnection {
 
   async #findOther(waitMs: number, signal: AbortSignal): Promise<void> {
     await pause(waitMs, signal)
-    for (let delayMs: number = failoverTiming.rest; !signal.aborted; delayMs *= 2) {
+    for (let delayMs: number = failoverTiming.searchDelayMs; !signal.aborted; delayMs *= 2) {
       try {
         const manager = await this.#deps.others.find(signal)
         if (manager === null && !signal.aborted) this.#endSearch()
@@ -236,7 +235,7 @@ export class SwarmConnection {
         this.#tried = error instanceof NoFallbackManagerError ? error.others : []
         this.#publish()
       }
-      await pause(Math.min(delayMs, failoverTiming.longestRest), signal)
+      await pause(Math.min(delayMs, failoverTiming.maxSearchDelayMs), signal)
     }
   }
 
@@ -294,7 +293,7 @@ export class SwarmConnection {
       this.#setSavedError(error)
       this.#publish()
       if (since !== null && performance.now() - since >= this.#stableMs) return this.#failBack()
-      await pause(failoverTiming.check, signal)
+      await pause(failoverTiming.checkIntervalMs, signal)
     }
   }
 
@@ -316,7 +315,7 @@ export class SwarmConnection {
       this.#draining.delete(link)
       link.close().catch(() => {})
     }
-    this.#draining.set(link, setTimeout(end, failoverTiming.drain))
+    this.#draining.set(link, setTimeout(end, failoverTiming.drainTimeoutMs))
   }
 
   /** Stops the failover. The caller must close the returned connection. */

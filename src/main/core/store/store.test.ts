@@ -211,10 +211,10 @@ test('the audit log lists entries newest first, with filtering and paging', asyn
   const first = store.audit.add(entry)
   const second = store.audit.add({ ...entry, connectionId: 'b' })
   const third = store.audit.add(entry)
-  store.audit.settle(first, 'converged', 'all as asked')
+  store.audit.settle(first, 'converged', 'converged')
   expect(store.audit.list({ limit: 10 }).map((each) => each.id)).toEqual([third, second, first])
   expect(store.audit.list({ limit: 10, connectionId: 'a', before: third })).toMatchObject([
-    { id: first, outcome: 'converged', detail: 'all as asked' },
+    { id: first, outcome: 'converged', detail: 'converged' },
   ])
   store.close()
 

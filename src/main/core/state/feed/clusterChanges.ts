@@ -50,8 +50,8 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'problem',
     'synced',
     'goneAddress',
-    'strains',
-    'brokenWays',
+    'pressures',
+    'brokenRoutes',
     'shares',
     'backups',
   ] as const

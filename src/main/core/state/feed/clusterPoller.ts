@@ -197,7 +197,7 @@ export class ClusterPoller {
     if (services.length === 0) return
     const read = await listTasksOf(this.#engine, services, before.state.nodes, signal)
     const now = Date.now()
-    const { picture: snapshot, changed } = withTasks(current(), read, now)
+    const { snapshot, changed } = withTasks(current(), read, now)
     for (const id of read.keys()) this.#scheduler.done(id, now, changed.has(id))
     apply(snapshot)
   }

@@ -127,7 +127,7 @@ describe('the feed snapshot', () => {
       error: 'No such image: web:1.0',
     })
     const shown = withServices(empty, [service], new Set(['web']), 0)
-    const { picture: state, changed } = withTasks(shown, new Map([['web', [failure]]]), 0)
+    const { snapshot: state, changed } = withTasks(shown, new Map([['web', [failure]]]), 0)
     expect([...changed]).toEqual(['web'])
     expect(state.state.services.get('web')?.reason?.plain).toBe('The image cannot be pulled: web:1.0')
     expect([...state.state.tasks.keys()]).toEqual(['task1'])
@@ -147,7 +147,7 @@ describe('the feed snapshot', () => {
     )
     const shown = withServices(empty, [sampleService({ running: 1, desired: 2 })], null, 0)
     const tasks = [sampleTask({ id: 'runs', slot: 1 }), ...history]
-    const { picture: state } = withTasks(shown, new Map([['web', tasks]]), 0)
+    const { snapshot: state } = withTasks(shown, new Map([['web', tasks]]), 0)
     expect([...state.state.tasks.keys()].sort()).toEqual(['runs', 't49'])
     expect(state.tasksOf.get('web')).toHaveLength(51)
   })
@@ -156,8 +156,8 @@ describe('the feed snapshot', () => {
     const shown = withServices(empty, [sampleService()], null, 0)
     const runs = sampleTask({ startedAt: '2026-01-31T10:00:00Z' })
     const failed = sampleTask({ state: 'failed', desiredState: 'shutdown', since: '2026-01-31T10:00:43Z' })
-    const before = withTasks(shown, new Map([['web', [runs]]]), 0).picture
-    const { tasksOf, exitsOf } = withTasks(before, new Map([['web', [failed]]]), 0).picture
+    const before = withTasks(shown, new Map([['web', [runs]]]), 0).snapshot
+    const { tasksOf, exitsOf } = withTasks(before, new Map([['web', [failed]]]), 0).snapshot
     expect(tasksOf.get('web')).toMatchObject([{ startedAt: runs.startedAt }])
     const [exit] = exitsOf.get('web')?.list ?? []
     expect((exit?.at ?? 0) - (exit?.startedAt ?? 0)).toBe(43_000)
@@ -182,7 +182,7 @@ describe('the feed snapshot', () => {
         since: at(second),
       }),
     )
-    const { picture: state } = withTasks(shown, new Map([['web', crashes]]), start + 640_000)
+    const { snapshot: state } = withTasks(shown, new Map([['web', crashes]]), start + 640_000)
     expect(state.state.services.get('web')?.health).toBe('crashLooping')
     expect(clusterHealth(state.state).ongoing.map(({ text }) => text)).toEqual([
       'the clock of this computer is 10 min ahead of the cluster’s',

@@ -56,7 +56,7 @@ export function withTasks(
   read: ReadonlyMap<string, readonly Task[]>,
   now: number,
   all?: ReadonlyMap<string, readonly Task[]>,
-): { readonly picture: FeedSnapshot; readonly changed: ReadonlySet<string> } {
+): { readonly snapshot: FeedSnapshot; readonly changed: ReadonlySet<string> } {
   const updated = new Map<string, readonly Task[]>()
   const exitsOf = new Map(snapshot.exitsOf)
   const { nodes, info } = snapshot.state
@@ -88,7 +88,7 @@ export function withTasks(
   const affected = [...read.keys()]
     .map((id) => known.state.services.get(id))
     .filter((service) => service !== undefined)
-  return { picture: withServices(known, affected, null, now), changed }
+  return { snapshot: withServices(known, affected, null, now), changed }
 }
 
 /** Docker reports only when a task entered its current state, so carry the start time over. */

@@ -75,7 +75,7 @@ export async function readCluster(
   const publishPreview = async (): Promise<void> => {
     const unsettled = services.filter(({ health }) => health !== 'running').slice(0, MAX_BATCHED_SERVICES)
     const read = await listTasksOf(engine, unsettled, base.state.nodes, signal)
-    preview(withTasks(base, read, now).picture)
+    preview(withTasks(base, read, now).snapshot)
   }
   const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > LARGE_SWARM_TASKS
   const suspectTasks =
@@ -120,7 +120,7 @@ function* withAllTasks(
   const read = [...tasksOf]
   const chunks: FeedSnapshot[] = []
   for (let from = 0; from < read.length; from += SERVICES_PER_CHUNK) {
-    chunks.push(withTasks(base, new Map(read.slice(from, from + SERVICES_PER_CHUNK)), now, tasksOf).picture)
+    chunks.push(withTasks(base, new Map(read.slice(from, from + SERVICES_PER_CHUNK)), now, tasksOf).snapshot)
     yield
   }
   const snapshot = mergeChunks(base, chunks)

@@ -90,7 +90,7 @@ export class TaskPollScheduler {
   #entry(id: string): Entry {
     const known = this.#entries.get(id)
     if (known !== undefined) return known
-    const entry = { readAt: 0, quiet: 0, closelyUntil: 0, isOwed: false }
+    const entry = { readAt: 0, unchangedPolls: 0, fastPollUntil: 0, isDirty: false }
     this.#entries.set(id, entry)
     return entry
   }

@@ -20,8 +20,8 @@ function evaluate(service: typeof migrate, tasks: readonly (typeof done)[]) {
     exitsOf: new Map(),
   }
   const read = new Map([[service.id, tasks]])
-  const once = withTasks(withServices(empty, [service], null, now), read, now).picture
-  const { state } = withTasks(once, read, now).picture
+  const once = withTasks(withServices(empty, [service], null, now), read, now).snapshot
+  const { state } = withTasks(once, read, now).snapshot
   return {
     service: state.services.get(service.id),
     tasks: [...state.tasks.keys()],
