@@ -101,7 +101,9 @@ it('reports the leftovers of a restore after a crash', () => {
   createOperationJournal(store.database).note({ ...draining, action, undo: null }, 'ana', [
     'web stays stopped',
   ])
-  expect(restart().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
+  expect(restart().listed.get('o1')?.error?.message).toMatch(
+    /started by ana, was interrupted when Swarmdeck exited\. web stays stopped\.$/,
+  )
 })
 
 describe('an operation whose process was killed', () => {
@@ -249,7 +251,7 @@ describe('an operation in progress', () => {
   it('does not suggest continuing or undoing if neither is available', () => {
     const action = { kind: 'swarm.restore', backup: 'b1' } as const
     const steps: Operation['steps'] = [
-      { title: 'Make node4 the only manager', state: 'running', detail: 'Asking node4 to go on alone' },
+      { title: 'Make node4 the only manager', state: 'running', detail: 'Forcing a new cluster on node4' },
     ]
     createOperationJournal(store.database).note({ ...draining, action, steps, undo: null }, 'ana')
     const operation = restart().listed.get('o1')

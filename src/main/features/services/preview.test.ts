@@ -290,14 +290,14 @@ const set = (availability: 'active' | 'pause', fixture = createNodeContext()) =>
 
 test('pausing a node keeps its tasks, and activating it does not move tasks back', () => {
   expect(texts(set('pause', createNodeContext({ tasks: [task('web.1', 'node3')] })))).toEqual([
-    'node3 takes no new tasks.',
-    'Its 1 task goes on.',
+    'node3 accepts no new tasks.',
+    'Its 1 task keeps running.',
   ])
   expect(texts(set('active'))).toEqual(['Nothing changes.'])
   const paused = byId([node('node1'), node('node3', { availability: 'pause' })])
   expect(texts(set('active', createNodeContext({ nodes: paused })))).toEqual([
-    'node3 takes new tasks.',
-    'What moved away does not come back by itself.',
+    'node3 accepts new tasks.',
+    'Tasks that moved to other nodes do not return automatically.',
   ])
 })
 
@@ -319,8 +319,8 @@ test('a node label change lists the services whose placement is affected', () =>
     'Adds zone=a.',
     'Changes disk to hdd.',
     'Removes rack.',
-    'db leaves: 1 task stops there.',
-    'bulk may run there.',
+    'db leaves this node: 1 task stops.',
+    'bulk can now run there.',
     'agent starts a task there.',
   ])
   expect(texts(labelsPreview({ ...subject.labels, x: '1' }, { node: subject, tasks: [], services }))).toEqual(
@@ -390,13 +390,15 @@ test('a service change shows whether the next stack deploy would revert it', () 
   const preview = scalePreview({ kind: 'service.scale', service: 'web', replicas: 4 }, createContext())
   const file = { path: 'shop.yml', now: 'replicas: 3', after: 'replicas: 4' }
   const kept = withFileChange(preview, { stackFile: true }, 'shop', file)
-  expect(texts(kept).at(-1)).toBe('The next deploy of the stack keeps this.')
+  expect(texts(kept).at(-1)).toBe('The next deploy of the stack keeps this change.')
   expect(kept.stackFile).toEqual(file)
   const lost = withFileChange(preview, {}, 'shop', file)
   expect(texts(lost).at(-1)).toBe('The file of stack shop still has the old values.')
   expect(lost.stackFile).toEqual(file)
   const error = new AppError('stack.fileUnchanged', 'shop was not deployed from here.')
   const unknown = withFileChange(preview, { stackFile: true }, 'shop', error)
-  expect(unknown.consequences.at(-1)?.detail).toMatch(/writes them back\. shop was not deployed from here\./)
+  expect(unknown.consequences.at(-1)?.detail).toMatch(
+    /will revert this change\. shop was not deployed from here\./,
+  )
   expect(unknown).not.toHaveProperty('stackFile')
 })
