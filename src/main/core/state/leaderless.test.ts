@@ -14,7 +14,7 @@ it('distinguishes a manager that is still starting from a host outside a swarm',
     `${start} Manager is being prepared or has trouble connecting to the cluster.`,
   )
   expect(isLeaderless(preparing)).toBe(true)
-  expect(preparing.message).toBe('This manager is still starting, or does not reach the other managers.')
+  expect(preparing.message).toBe('This manager is still starting or cannot reach the other managers.')
   const outside = dockerError(`${start} Use "docker swarm init" or "docker swarm join".`)
   expect(isLeaderless(outside)).toBe(false)
   expect(outside.code).toBe('swarm.none')
@@ -23,9 +23,9 @@ it('distinguishes a manager that is still starting from a host outside a swarm',
 it('a manager timeout has a readable message and is retryable', () => {
   const failure = dockerError(deadlineExceeded)
   expect(failure).toMatchObject({ code: 'timeout', retryable: true })
-  expect(failure.message).toBe('The engine gave up on the nodes: no answer came in time.')
+  expect(failure.message).toBe('Docker timed out on the request for the nodes.')
   expect(isLeaderless(failure)).toBe(true)
-  const elsewhere = new AppError('docker.unreachable', 'No manager answered this machine in time.', {
+  const elsewhere = new AppError('docker.unreachable', 'No manager responded in time.', {
     cause: new Error(deadlineExceeded),
   })
   expect(isLeaderless(elsewhere)).toBe(false)

@@ -72,7 +72,7 @@ describe('reading one object', () => {
     fake.stub('/nodes/twin', errorResponse(400, 'node twin is ambiguous (2 matches found)'))
     await expect(getNode(fake.engine, 'twin', signal)).rejects.toMatchObject({
       code: 'input.invalid',
-      message: 'Several things are called node twin.',
+      message: 'More than one object matches node twin.',
     })
   })
 
