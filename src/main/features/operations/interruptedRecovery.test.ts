@@ -79,24 +79,23 @@ describe('an interrupted restore', () => {
   })
 })
 
-it('an interrupted forced new cluster warns that the key may be unencrypted', () => {
-  const open: OperationStep = {
-    title: 'Open the key of node4 with the unlock key',
-    state: 'done',
-    detail: '',
-  }
-  const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
-  const action = { kind: 'swarm.forceNew' } as const
-  expect(describeInterruptedRecovery({ action, steps: [open, forcing] }).log.at(-1)).toBe(
-    'Until then, its key may be stored unencrypted on its disk.',
-  )
-  expect(describeInterruptedRecovery({ action, steps: [forcing] }).log).toHaveLength(1)
-})
+it.each(['Decrypt the node key on node4', 'Open the key of node4 with the unlock key'])(
+  'an interrupted forced new cluster warns that the key may be unencrypted after "%s"',
+  (title) => {
+    const decrypt: OperationStep = { title, state: 'done', detail: '' }
+    const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
+    const action = { kind: 'swarm.forceNew' } as const
+    expect(describeInterruptedRecovery({ action, steps: [decrypt, forcing] }).log.at(-1)).toBe(
+      'Until then, its key may be stored unencrypted on its disk.',
+    )
+    expect(describeInterruptedRecovery({ action, steps: [forcing] }).log).toHaveLength(1)
+  },
+)
 
 it('gives the manual command if Docker was started outside the swarm', () => {
   const steps: OperationStep[] = [
     { title: 'Start the engine of node4 in no swarm', state: 'done', detail: outsideSwarmDetail },
-    { title: onlyManagerTitle('node4'), state: 'running', detail: 'Asking node4 to go on alone' },
+    { title: onlyManagerTitle('node4'), state: 'running', detail: 'Forcing a new cluster on node4' },
   ]
   const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
   expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')

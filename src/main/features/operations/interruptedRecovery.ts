@@ -48,7 +48,8 @@ export function describeInterruptedRecovery({
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
     : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`
   if (action.kind !== 'swarm.restore') {
-    const isKeyDecrypted = steps.some(({ title }) => title.startsWith('Open the key'))
+    // Journals from earlier releases use "Open the key".
+    const isKeyDecrypted = steps.some(({ title }) => /^(?:Decrypt the node key|Open the key)/.test(title))
     return {
       detail,
       log: isKeyDecrypted
