@@ -9,6 +9,7 @@ import { listOf, recordOf, stableStringify, type Json } from '../../../shared/ut
 import { serviceChange, type SettingField } from '../../../shared/model/serviceChange.ts'
 import { readSetting, withSetting } from '../../../shared/services/serviceSettings.ts'
 import { canonicalizeSpec } from './canonicalizeSpec.ts'
+import { MASKED_VALUE } from './serviceFields.ts'
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
@@ -100,6 +101,18 @@ describe('nothing is sent', () => {
     const stored = await startEngineWith(web)
     await expect(edit(change)).rejects.toMatchObject({ code, message: expect.stringMatching(message) })
     expect(stored.spec).toBe(web)
+  })
+})
+
+it('masks environment values in the details of a conflict', async () => {
+  await startEngineWith(web)
+  await expect(edit({ field: 'env', name: 'PASSWORD', from: 'seen', to: 'x' })).rejects.toHaveProperty(
+    'details',
+    { was: MASKED_VALUE, now: MASKED_VALUE },
+  )
+  await expect(edit({ field: 'replicas', from: 3, to: 4 })).rejects.toHaveProperty('details', {
+    was: 3,
+    now: 2,
   })
 })
 

@@ -21,7 +21,7 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { canonicalizeSpec, restartsTasks } from './canonicalizeSpec.ts'
 import { diffFields } from './fieldDiff.ts'
 import { findUnschedulable } from './placementChecks.ts'
-import { serviceFields } from './serviceFields.ts'
+import { MASKED_VALUE, serviceFields } from './serviceFields.ts'
 import { staleValueError } from './changeService.ts'
 import { changeServiceAndFile, previewServiceAndFile } from './changeServiceAndFile.ts'
 import { checkPortConflicts, checkRoutingMesh } from './create.ts'
@@ -44,16 +44,13 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
     const current = readSetting(spec, change, names)
     if (isSameSetting(change, current, change.from)) continue
     const field = 'name' in change ? `${change.field}.${change.name}` : change.field
+    const subject = `${field} of ${spec.Name}`
     // An environment variable may be a password, so its value must not appear in the error.
+    if (change.field === 'env')
+      throw staleValueError(subject, MASKED_VALUE, MASKED_VALUE, () => 'a hidden value')
     const format = (value: unknown): string =>
-      change.field === 'env'
-        ? 'a hidden value'
-        : value === null
-          ? 'not set'
-          : typeof value === 'string'
-            ? value
-            : stableStringify(value)
-    throw staleValueError(`${field} of ${spec.Name}`, change.from, current, format)
+      value === null ? 'not set' : typeof value === 'string' ? value : stableStringify(value)
+    throw staleValueError(subject, change.from, current, format)
   }
   if (replicasOf(spec) === null && changes.some(({ field }) => field === 'replicas')) {
     throw new AppError(
