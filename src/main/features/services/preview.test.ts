@@ -88,6 +88,11 @@ test('scaling to zero warns that the service and its ports become unavailable', 
   expect(texts(result)[1]).toBe('All 3 tasks stop.')
 })
 
+test('scaling a single task to zero uses the singular', () => {
+  const result = scale(0, createContext({ tasks: [task('web.1', 'node1')] }))
+  expect(texts(result)[1]).toBe('1 task stops.')
+})
+
 test('scaling up lists the eligible nodes and the reserved resources', () => {
   const limited = spec(
     {},

@@ -133,7 +133,7 @@ function describeScaleDown(
       ),
       consequence(
         'hold',
-        `All ${pluralize(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
+        `${live.length > 1 ? 'All ' : ''}${pluralize(live.length, 'task stops', 'tasks stop')}.`,
         locations,
       ),
       consequence('ok', 'Its settings, networks and volumes are kept.'),
