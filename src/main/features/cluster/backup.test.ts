@@ -56,7 +56,7 @@ it('rejects a second backup of the same swarm from any connection until the firs
 })
 
 it('does not stop Docker if another manager is down but still listed as reachable', async () => {
-  const stopped = new AppError('docker.notRunning', 'Nobody listens there.')
+  const stopped = new AppError('docker.notRunning', 'Docker is not running.')
   hosts.set('node2', fakeHost({ engine: stopped }))
   const steps = startSteps(await backUp('one'))
   const runToEnd = async (): Promise<void> => {
@@ -65,6 +65,7 @@ it('does not stop Docker if another manager is down but still listed as reachabl
   await expect(runToEnd()).rejects.toMatchObject({
     code: 'swarm.quorumAtRisk',
     message: expect.stringContaining('1 of 3 managers are reachable, and quorum requires 2'),
+    hint: expect.stringContaining('set consent'),
   })
   expect(hosts.get('node1')?.ran).toHaveLength(1)
 })
