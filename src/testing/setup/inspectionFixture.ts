@@ -19,7 +19,7 @@ export type FixtureName =
 
 export const failingEngine = (code: ErrorCode): EngineStatus => ({
   kind: 'fails',
-  error: new AppError(code, `It says ${code}.`),
+  error: new AppError(code, `Failed with ${code}.`),
 })
 
 export interface EngineOptions {

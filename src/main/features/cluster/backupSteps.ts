@@ -191,7 +191,7 @@ export function backupSteps(
   return {
     steps: steps.map((step) => ({
       ...step,
-      take: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
+      run: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
     leftovers: () => [
       ...job.leftovers,

@@ -133,7 +133,7 @@ export function forceNewSteps(
   return {
     steps: steps.map((step) => ({
       ...step,
-      take: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
+      run: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
     leftovers: () => job.leftovers,
     closing: {

@@ -54,7 +54,7 @@ describe('changing the settings', () => {
     }
     const expectedError = {
       code: 'engine.conflict',
-      message: 'The task history changed meanwhile: it was 5 when you looked and is 9 now.',
+      message: 'The task history changed in the meantime: it was 5 and is now 9.',
     }
     await expect(run(swarm, both)).rejects.toMatchObject(expectedError)
     await expect(preview(swarm, both)).rejects.toMatchObject(expectedError)

@@ -50,7 +50,7 @@ async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Pr
     standalone.map(async ({ Id, Names }) => {
       const raw = await requestJson(engine, { path: `/containers/${Id}/json`, about }, signal)
       const { HostConfig } = parseRecord(details, raw, about)
-      return { name: (Names[0] ?? Id).replace(/^\//, ''), passing: HostConfig?.AutoRemove ?? false }
+      return { name: (Names[0] ?? Id).replace(/^\//, ''), autoRemove: HostConfig?.AutoRemove ?? false }
     }),
   )
 }

@@ -141,7 +141,7 @@ function withWaitStep(
   return {
     steps: [start.step, wait].map((step) => ({
       ...step,
-      take: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
+      run: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
     closing: {
       done: () => `Docker is running on ${name}. ${stateText}`,

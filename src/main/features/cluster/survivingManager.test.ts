@@ -53,7 +53,7 @@ describe('a manager that runs without a leader', () => {
     await expect(survivor({ disk: noRoot, ...keys })).rejects.toMatchObject({
       code: 'host.rootNeeded',
       message: expect.stringContaining('cannot check whether autolock is on'),
-      hint: expect.stringContaining('sudo without a password'),
+      hint: expect.stringContaining('passwordless sudo'),
     })
     expect(fake.postsTo('/swarm/init')).toEqual([])
   })

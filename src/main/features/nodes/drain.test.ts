@@ -175,7 +175,7 @@ test('excludes nodes on which any service already uses the host port', () => {
   })
   expect(planOf(context).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
   const full = { ...context, tasks: [...context.tasks, taskOf('other.2', 'node2')] }
-  expect(unplacedReason(full)).toBe('node1 has port 80/tcp taken; node2 has port 80/tcp taken.')
+  expect(unplacedReason(full)).toBe('node1 has port 80/tcp in use; node2 has port 80/tcp in use.')
 })
 
 test('excludes nodes that have reached the maximum replicas per node', () => {
@@ -191,7 +191,7 @@ test('excludes nodes that have reached the maximum replicas per node', () => {
 test('excludes nodes with another architecture or without the volume plugin', () => {
   const arm = { Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } }
   expect(unplacedReason(webWithTemplate(arm))).toMatch(
-    /^node1 is linux\/x86_64, for which the image is not made/,
+    /^node1 is linux\/x86_64, which the image does not support/,
   )
   const amd = { Placement: { Platforms: [{ Architecture: 'amd64', OS: 'linux' }] } }
   expect(unplacedReason(webWithTemplate(amd))).toBe('')

@@ -19,7 +19,7 @@ async function startSwarm(...args: Parameters<typeof fakeSwarm>): Promise<FakeSw
 const tools = (fake: FakeSwarm) =>
   toolsWith({
     clusterState: async () => fake.tools.state(),
-    nodeHost: () => Promise.reject(new AppError('nodeLink.none', 'No way to it is known.')),
+    nodeHost: () => Promise.reject(new AppError('nodeLink.none', 'No route to this node is known.')),
   })
 async function previewLines(fake: FakeSwarm, input: ActionInput): Promise<string[]> {
   const preview = await previewAction(action.parse(input), {

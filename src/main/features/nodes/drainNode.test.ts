@@ -32,7 +32,7 @@ test('drains immediately and reports progress until the node is empty', async ()
     counts.push(progress)
     if (progress?.done === 0) swarm.tasks = [rawTask('web', 1, 'node2'), rawTask('web', 2, 'node1')]
   })
-  expect(last).toMatchObject({ state: 'converged', detail: 'node3 is drained: no task runs on it' })
+  expect(last).toMatchObject({ state: 'converged', detail: 'node3 is drained: no tasks are running on it' })
   expect(counts).toContainEqual({ done: 0, total: 1 })
   expect(last.progress).toEqual({ done: 1, total: 1 })
 })
@@ -93,7 +93,7 @@ test('does not scale up twice after a lost response', async () => {
         const sent = swarm.changes().length
         if (isLost && sent === 2) {
           isLost = false
-          throw new AppError('link.lost', 'The link to lab is lost.')
+          throw new AppError('link.lost', 'The connection to lab was lost.')
         }
         return swarm.tools.engine(signal)
       },
@@ -167,7 +167,7 @@ test('gives up if someone else activates or removes the node', async () => {
     }
   })
   expect(last.state).toBe('superseded')
-  expect(last.steps[3]).toMatchObject({ state: 'skipped', detail: expect.stringContaining('is active now') })
+  expect(last.steps[3]).toMatchObject({ state: 'skipped', detail: expect.stringContaining('is now active') })
   expect(swarm.services.get('id-web')?.Spec.Mode.Replicated.Replicas).toBe(1)
   const gone = await run(swarm, { kind: 'node.drain', node: 'node2' })
   swarm.nodes.delete('id-node2')

@@ -67,7 +67,7 @@ export async function drainNode(
       ]
   const summaries = {
     done: () => status.summary,
-    standing: () => [status.summary, scaleUp?.describeLeftovers() ?? ''].filter(Boolean).join(', and '),
+    describeState: () => [status.summary, scaleUp?.describeLeftovers() ?? ''].filter(Boolean).join(', and '),
   }
   return {
     target: { kind: 'node', id, name: hostname },

@@ -278,7 +278,7 @@ function planMove(
     ...findDataLeftBehind(service, fate),
     tasks: count,
     to,
-    alone: ![...(runsOn.get(service.id) ?? [])].some(keepsRunning),
+    runsOnlyHere: ![...(runsOn.get(service.id) ?? [])].some(keepsRunning),
   }
   if (!moves) return { ...common, placed: 0, why: '', refused: [] }
   const placed = assignTasks(

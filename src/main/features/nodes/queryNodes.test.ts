@@ -37,9 +37,9 @@ async function queryNode(
   const nodeQuery = {
     nodes: [sampleNode()],
     tools: { nodeHost: async () => host },
-    what: 'the volumes',
-    patienceMs: 15_000,
-    ask: query,
+    subject: 'the volumes',
+    timeoutMs: 15_000,
+    query,
   }
   const errors: NodeReadStatus['error'][] = []
   const read = async () => {

@@ -66,5 +66,8 @@ test('refuses a demotion while all states are unknown after a leader change', ()
 })
 
 test('ignores workers', () => {
-  expect(simulateDemotion(managers(1), 'id-worker1')).toMatchObject({ last: false, breaks: false })
+  expect(simulateDemotion(managers(1), 'id-worker1')).toMatchObject({
+    isLastManager: false,
+    breaksQuorum: false,
+  })
 })

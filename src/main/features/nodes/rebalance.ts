@@ -44,7 +44,7 @@ export async function rebalance(
   const names = services.map(({ name }) => name)
   const summaries = {
     done: () => `${pluralize(done.length, 'service')} restarted`,
-    standing: () =>
+    describeState: () =>
       done.length === 0
         ? 'No service finished restarting'
         : `${done.length} of ${pluralize(services.length, 'service')} restarted`,

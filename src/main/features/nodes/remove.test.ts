@@ -15,7 +15,7 @@ import {
 const reached: NodeReachability = { kind: 'reached', address: 'root@10.0.0.13' }
 const missing: NodeReachability = {
   kind: 'failed',
-  error: new AppError('nodeLink.none', 'No way to this node can be guessed from this connection.'),
+  error: new AppError('nodeLink.none', 'No route to this node is known.'),
 }
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
 function createContext(hostname: string, all = [manager('node1'), nodeOf('node2'), nodeOf('node3')]) {
@@ -124,11 +124,11 @@ test('explains why a down node cannot be told to leave', () => {
   ])
   const failed = (code: ErrorCode): NodeReachability => ({
     kind: 'failed',
-    error: new AppError(code, 'So it is.'),
+    error: new AppError(code, 'Sample error.'),
   })
   const warning = 'If it comes back, it will still consider itself a member'
   expect(previewLines(context, failed('ssh.authFailed')).join()).toContain(
-    `cannot be told to leave. So it is. ${warning}`,
+    `cannot be told to leave. Sample error. ${warning}`,
   )
   const locked = new AppError('nodeLink.otherMachine', 'It does not say.', {
     details: { nodeId: '', state: 'locked' },
@@ -180,7 +180,7 @@ test('refuses without a connection to the node, and lists the manual cleanup if 
   expect(() => getPreview(createContext('node3'), missing)).toThrow(
     expect.objectContaining({
       code: 'nodeLink.none',
-      message: 'node3 cannot be told to leave. No way to this node can be guessed from this connection.',
+      message: 'node3 cannot be told to leave. No route to this node is known.',
       details: { forcible: true },
     }),
   )

@@ -68,7 +68,7 @@ test('does not touch a server that does not identify itself as the down node', a
 test('gives up on an unresponsive down node within a few seconds', async () => {
   const swarm = await swarmWithDownManager()
   const nodeHost: ActionTools['nodeHost'] = (_, signal) =>
-    new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('given up'))))
+    new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('aborted'))))
   const startedAt = performance.now()
   const accepted = await run(swarm, removal, { nodeHost })
   expect(performance.now() - startedAt).toBeLessThan(6000)
@@ -77,7 +77,7 @@ test('gives up on an unresponsive down node within a few seconds', async () => {
 
 test('demotes and removes an offline manager', async () => {
   const swarm = await swarmWithDownManager()
-  const nodeHost = () => Promise.reject(new AppError('ssh.unreachable', 'No answer from 10.0.0.13.'))
+  const nodeHost = () => Promise.reject(new AppError('ssh.unreachable', 'No response from 10.0.0.13.'))
   const accepted = await run(swarm, removal, { nodeHost })
   const last = await runSteps(swarm, accepted)
   expect(stepStates(last)).toEqual(['done: Demote node3', 'done: Remove node3 from the list'])

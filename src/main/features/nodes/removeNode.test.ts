@@ -16,7 +16,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 beforeAll(startFastClock)
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
-const unreachableHost = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
+const unreachableHost = fakeHost({ engine: new AppError('ssh.unreachable', 'No response from 10.0.0.13.') })
 
 test('drains the node, makes it leave, waits until it is down and removes it', async () => {
   const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
@@ -75,7 +75,7 @@ test('with force, removes a node whose connection drops without waiting for it t
   // Only the clock is faked. The requests are real.
   const last = await runSteps(swarm, accepted, ({ steps }) => {
     if (steps[1]?.state === 'done') isUp = false
-    if (steps[2]?.detail === 'No answer from 10.0.0.13.') vi.setSystemTime(startedAt + 61_000)
+    if (steps[2]?.detail === 'No response from 10.0.0.13.') vi.setSystemTime(startedAt + 61_000)
   })
   expect(last).toMatchObject({
     state: 'converged',
@@ -139,7 +139,7 @@ test('a stopped removal mentions the demotion only if the node is still in the s
 
 test('without a connection to the node, changes nothing unless forced', async () => {
   const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
-  const nodeHost = () => Promise.reject(new AppError('nodeLink.none', 'No way to this node can be guessed.'))
+  const nodeHost = () => Promise.reject(new AppError('nodeLink.none', 'No route to this node is known.'))
   await expect(run(swarm, removal, { nodeHost })).rejects.toMatchObject({
     code: 'nodeLink.none',
     details: { forcible: true },

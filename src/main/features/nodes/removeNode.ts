@@ -49,7 +49,7 @@ export async function removeNode(
       : []),
     removeStep(node, action.force, plan, status),
   ].map((step) => tolerateRemovedNode(step, hostname, status))
-  const summaries = { done: () => status.summary, standing: () => describeStatus(status) }
+  const summaries = { done: () => status.summary, describeState: () => describeStatus(status) }
   return {
     target: { kind: 'node', id, name: hostname },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },

@@ -207,12 +207,12 @@ describe('a setup that is not ready', () => {
         {},
         {
           checks: check('fra3', {
-            findings: [finding({ severity: 'blocking', text: 'Docker does not run' })],
+            findings: [finding({ severity: 'blocking', text: 'Docker is not running' })],
           }),
         },
       ),
       'checks',
-      'fra3: Docker does not run.',
+      'fra3: Docker is not running.',
     ],
     [
       'could not inspect a server',
@@ -265,7 +265,12 @@ it('puts a joining server on the network of the existing nodes', () => {
     ...check,
     facts: healthyFacts('fra1', '', { addresses }),
   }))
-  const joining = { kind: 'join', own: checks.slice(0, 1), checks, nodeAddresses: ['10.0.0.2'] } as const
+  const joining = {
+    kind: 'join',
+    localChecks: checks.slice(0, 1),
+    checks,
+    nodeAddresses: ['10.0.0.2'],
+  } as const
   expect(buildRunSpec(createInput({ machines }, joining)).machines[0]?.address).toBe('10.0.0.5')
 })
 

@@ -122,7 +122,7 @@ export class SetupChecks {
   #checkContext(): CheckContext {
     const { choices, scene: spec } = this.#state.document
     const { localChecks, nodeAddresses } = this.checker
-    const roles = { choices, own: localChecks, existing: this.#countExistingNodes() }
+    const roles = { choices, localChecks, existing: this.#countExistingNodes() }
     const managers = [...plansOf(roles)].flatMap(([id, { role }]) => (role === 'manager' ? [id] : []))
     return {
       machineIds: choices.machines.map(({ id }) => id),

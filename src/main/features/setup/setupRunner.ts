@@ -156,7 +156,7 @@ export class SetupRunner implements MachineSetup {
   ): Pick<AcceptedAction, 'target' | 'follow' | 'warnings' | 'onStart' | 'onEnd'> {
     const messages = {
       done: () => (goal === 'done' ? 'All servers have joined the swarm' : 'The setup was undone'),
-      standing: () => 'Completed steps are kept; resume the setup or undo it',
+      describeState: () => 'Completed steps are kept; resume the setup or undo it',
     }
     return {
       target: { kind: 'cluster', id: swarmId, name },

@@ -83,9 +83,9 @@ describe('backups in a folder', () => {
   it('leaves no files and rethrows if the source fails', async () => {
     async function* breaking(): AsyncGenerator<Uint8Array> {
       yield content
-      throw new Error('the link broke')
+      throw new Error('connection lost')
     }
-    await expect(backups.add(facts, breaking(), signal)).rejects.toThrow('the link broke')
+    await expect(backups.add(facts, breaking(), signal)).rejects.toThrow('connection lost')
     expect(await readdir(folder)).toEqual([])
   })
 

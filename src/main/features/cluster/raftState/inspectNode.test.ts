@@ -51,7 +51,7 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
       member: true,
       locked: true,
       expired: Date.now() > Date.parse('2027-02-18T17:26:00Z'),
-      missing: [],
+      missingTools: [],
       saved: { listen: '0.0.0.0:2377', advertise: '10.0.0.11:2377', dataPath: '' },
     })
     expect(machine.stateBytes).toBeGreaterThan(300_000)

@@ -38,7 +38,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(ended.state, formatOperation(ended)).toBe('converged')
     const [newest] = await swarmdeck.app.handlers.swarm.backups({}, swarmdeck.context)
-    if (newest === undefined) throw new Error('no backup was kept')
+    if (newest === undefined) throw new Error('no backup was saved')
     return newest
   }
   const leave = (node: string): Promise<string> =>

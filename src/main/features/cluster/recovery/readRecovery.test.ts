@@ -63,7 +63,7 @@ const states = ({ managers }: Awaited<ReturnType<typeof read>>): string[] =>
 describe('a swarm without quorum', () => {
   it('is assessed through the connected node and each manager connection', async () => {
     const recovery = await read(await engineOf(1), {
-      n2: hostWith(new AppError('docker.notRunning', 'The engine does not listen.')),
+      n2: hostWith(new AppError('docker.notRunning', 'Docker is not running.')),
       n3: new AppError('ssh.unreachable', 'No route.'),
     })
     expect(states(recovery)).toEqual(['node1 connected', 'node2 engineDown', 'node3 unreachable'])
@@ -156,7 +156,7 @@ describe('a swarm without quorum', () => {
       ControlAvailable: false,
       RemoteManagers: null,
     })
-    const recovery = await read(locked, { n2: new AppError('timeout', 'No answer.') })
+    const recovery = await read(locked, { n2: new AppError('timeout', 'No response.') })
     expect(states(recovery)).toEqual(['node1 locked', 'node2 unreachable', 'node3 unknown'])
     expect(recovery.up).toBe(0)
   })

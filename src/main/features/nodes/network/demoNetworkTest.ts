@@ -37,7 +37,7 @@ export async function runDemoNetworkTest(
       port: dataPathPort,
       sent: 50,
       isRefused: false,
-      worksBack: true,
+      reverseWorks: true,
     } as const
     return explainLosses([lost], new Map([[to.id, { before, after }]])).map((cause) => ({
       ...route,

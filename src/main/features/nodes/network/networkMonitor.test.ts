@@ -34,7 +34,7 @@ const broken = (from: string, to: string, tests = 2): BrokenRoute => ({
   sent: 50,
   arrived: 0,
   latencyMs: null,
-  reason: `A rule of iptables on ${to} drops UDP 4789. 50 packets were sent.`,
+  reason: `An iptables rule on ${to} drops UDP 4789. 50 packets were sent.`,
   rule: '-A INPUT -j DROP',
   holder: '',
   place: to,
@@ -147,11 +147,9 @@ describe('lost packets', () => {
 
   it('produce one finding per node that cannot receive or send', () => {
     expect(textsOf([broken('n1', 'n3'), broken('n2', 'n3')])[0]).toBe(
-      'n3 gets nothing from n1 and n2 on UDP 4789',
+      'n3 gets no packets from n1 and n2 on UDP 4789',
     )
-    expect(textsOf([broken('n1', 'n2'), broken('n1', 'n3')])[0]).toBe(
-      'n1 does not reach n2 and n3 on UDP 4789',
-    )
+    expect(textsOf([broken('n1', 'n2'), broken('n1', 'n3')])[0]).toBe('n1 cannot reach n2 and n3 on UDP 4789')
   })
 
   it('are reported with the affected services, unless the node is down', () => {
@@ -164,7 +162,7 @@ describe('lost packets', () => {
       tasks: new Map([task('web', 'n1'), task('api', 'n3'), task('mail', 'n3')]),
     }
     expect(textsOf([broken('n1', 'n3')], overrides)[1]).toBe(
-      'A rule of iptables on n3 drops UDP 4789; this breaks web, api',
+      'An iptables rule on n3 drops UDP 4789; this breaks web, api',
     )
     const down = new Map(
       [...nodesOf()].map(([id, node]) => [id, id === 'n3' ? { ...node, state: 'down' as const } : node]),

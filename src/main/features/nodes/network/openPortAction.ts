@@ -90,7 +90,7 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
     ]
     const summaries = {
       done: () => `${action.port} on ${name} is open`,
-      standing: () => `Tried to open ${action.port} on ${name}`,
+      describeState: () => `Tried to open ${action.port} on ${name}`,
     }
     return {
       target: { kind: 'node', id, name },

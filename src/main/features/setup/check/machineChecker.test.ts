@@ -118,7 +118,7 @@ describe('checking servers', () => {
 
   it('reports a failed check as a blocking finding', async () => {
     const probes = fakeProbes(async () => {
-      throw new AppError('ssh.unreachable', 'm1 does not answer.')
+      throw new AppError('ssh.unreachable', 'm1 is not responding.')
     })
     const app = await start({ probes })
     const { setups } = app
@@ -129,7 +129,7 @@ describe('checking servers', () => {
       severity: 'blocking',
       error: { code: 'ssh.unreachable' },
     })
-    expect(setups.get(id).notReady?.message).toContain('m1: m1 does not answer.')
+    expect(setups.get(id).notReady?.message).toContain('m1: m1 is not responding.')
   })
 
   it('blocks the setup until a connectivity problem is fixed or accepted', async () => {

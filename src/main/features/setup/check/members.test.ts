@@ -7,7 +7,7 @@ it('puts a joining server on the network of the existing nodes, even if none of 
   const env = await createSetupEnv(2)
   const privateAddress = env.machines.machine('m2').address
   const probes = fakeProbes(async (id) => {
-    if (id !== 'm2') throw new Error('no link leads there')
+    if (id !== 'm2') throw new Error('no route to the node')
     const addresses = [
       { address: '5.75.1.9', interface: 'eth0', mtu: 1500, defaultRoute: true },
       { address: privateAddress, interface: 'eth1', mtu: 1500, defaultRoute: false },

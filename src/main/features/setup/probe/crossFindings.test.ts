@@ -199,7 +199,7 @@ describe('comparing servers', () => {
     },
   })
   it('accepts members of the target swarm and blocks members of any other', () => {
-    const context = { joins: 'ours', members: new Set(['n7']) }
+    const context = { targetSwarmId: 'ours', members: new Set(['n7']) }
     expect(
       findingFor([check('m1', member('active', 'ours'))], 'm1', 'swarm', { targetSwarmId: 'ours' })?.severity,
     ).toBe('fine')

@@ -148,8 +148,8 @@ describe('a server that has moved to another, locked swarm', () => {
 it('unlocks a joining manager after restarting Docker on it', async () => {
   const existing = await startWithSwarm(env, [], { autolock: true })
   const isolated = machine('m3')
-  const shell = restartingShell(() => void Object.assign(isolated, { lonely: false, state: 'locked' }))
-  Object.assign(isolated, { lonely: true, shell })
+  const shell = restartingShell(() => void Object.assign(isolated, { isolated: false, state: 'locked' }))
+  Object.assign(isolated, { isolated: true, shell })
   const id = await createCheckedDraft(existing.app, ['m2', 'm3'], 2, {}, existing.connectionId)
   const done = await runSetup(existing.app, id)
   expect(findStep(done, 'Test the network').detail).toMatch(/restarted Docker on m3/)

@@ -148,7 +148,7 @@ describe('a server that goes down', () => {
   it('fails the network test if it had joined, and is ignored once skipped', async () => {
     const lost = await runLosing('m4', (request) => request === 'm1 POST /networks/create')
     expect(findStep(lost, 'Test the network').state).toBe('failed')
-    expect((await run()).operation.error?.message).toContain('m4 does not answer')
+    expect((await run()).operation.error?.message).toContain('m4 is not responding')
     expect((await run(['m4'])).setup.state).toBe('done')
     expect(machines.describeSwarm('m1').nodes).toEqual(allNodes.slice(0, 3))
   })

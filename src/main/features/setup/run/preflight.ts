@@ -23,7 +23,7 @@ export const preflight: StepHandler = {
     assertDistinctEngines(
       machines.flatMap((machine, index) => {
         const membership = memberships[index] ?? null
-        return membership === null ? [] : [{ machine, standing: membership }]
+        return membership === null ? [] : [{ machine, membership }]
       }),
     )
     const unreachable = machines.filter((_, index) => memberships[index] === null).map(({ name }) => name)

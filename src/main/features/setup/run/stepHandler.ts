@@ -75,7 +75,7 @@ export interface StepHandler {
 }
 
 /** State shared by all steps of a run. */
-export interface RunState extends Omit<RunContext, 'machineId' | 'begunBefore' | 'signal' | 'stop' | 'say'> {
+export interface RunState extends Omit<RunContext, 'machineId' | 'isRetry' | 'signal' | 'stop' | 'report'> {
   /** Records that an init or join is about to start on the server. */
   readonly markStarted: (machineId: string) => void
 }

@@ -30,13 +30,16 @@ describe('the network test', () => {
   it('waits for a node that is discovered late', async () => {
     machine('m2').overlayFailures = 1
     expect(await runNetworkTest({ gossipMs: 60_000 })).toBe(
-      'All 4 nodes are ready; 12 of 12 ways over the overlay work',
+      'All 4 nodes are ready; 12 of 12 overlay routes work',
     )
   })
 
   it('restarts Docker on an isolated node', async () => {
     const isolated = machine('m3')
-    Object.assign(isolated, { lonely: true, shell: restartingShell(() => void (isolated.isolated = false)) })
+    Object.assign(isolated, {
+      isolated: true,
+      shell: restartingShell(() => void (isolated.isolated = false)),
+    })
     expect(await runNetworkTest()).toMatch(/12 of 12 .*restarted Docker on m3/)
   })
 
@@ -48,7 +51,7 @@ describe('the network test', () => {
   it('lists the routes that fail', async () => {
     machine('m2').overlayFailures = 9
     expect(await runNetworkTest()).toContain(
-      '3 of 12 ways over the overlay do not work: m2 to m1, m2 to m3, m2 to m4.',
+      '3 of 12 overlay routes do not work: m2 to m1, m2 to m3, m2 to m4.',
     )
   })
 
@@ -59,7 +62,7 @@ describe('the network test', () => {
       starts += 1
       first.lacksOverlays = starts < 2
     })
-    Object.assign(first, { peerless: true, shell })
+    Object.assign(first, { lacksOverlays: true, shell })
     expect(await runNetworkTest()).toMatch(/; restarted Docker on m1 because it could not create/)
     expect(starts).toBe(2)
   })
@@ -73,7 +76,7 @@ describe('the network test', () => {
       scripts.push(script)
       return 'service sysv\n'
     }
-    Object.assign(machine('m3'), { lonely: true, shell })
+    Object.assign(machine('m3'), { isolated: true, shell })
     expect((await runSetup(app, id)).operation.error?.hint).toMatch(/^Restart Docker on m3/)
     expect(scripts).toEqual([])
   })

@@ -29,7 +29,7 @@ describe('findDropRule', () => {
     expect(findRule((packets) => iptables(other, `[${packets}:99] ${rule}`))).toEqual({
       rule,
       place: { tool: 'iptables', table: 'filter', chain: 'INPUT' },
-      isSure: true,
+      isConfirmed: true,
     })
     const policy = (packets: number) => ({ iptables: `*filter\n:INPUT DROP [${packets}:99]\nCOMMIT` })
     expect(findRule(policy)?.rule).toBe('-P INPUT DROP')
@@ -42,12 +42,18 @@ describe('findDropRule', () => {
     expect(findRule(counted)).toEqual({
       rule: 'ip saddr 10.0.0.15 udp dport { 4789, 7946 } drop',
       place: { tool: 'nft', family: 'inet', table: 'filter', chain: 'input' },
-      isSure: true,
+      isConfirmed: true,
     })
     const uncounted = ['tcp dport 25 drop # handle 4', 'udp dport 4789 drop # handle 5']
-    expect(findRule(() => nft(...uncounted))).toMatchObject({ rule: 'udp dport 4789 drop', isSure: false })
+    expect(findRule(() => nft(...uncounted))).toMatchObject({
+      rule: 'udp dport 4789 drop',
+      isConfirmed: false,
+    })
     const policy = 'type filter hook input priority filter; policy drop;'
-    expect(findRule(() => nft(policy, 'tcp dport 22 accept'))).toMatchObject({ rule: policy, isSure: false })
+    expect(findRule(() => nft(policy, 'tcp dport 22 accept'))).toMatchObject({
+      rule: policy,
+      isConfirmed: false,
+    })
     expect(findRule(() => nft(policy), { ...lost, direction: 'out' })).toBeNull()
   })
 
@@ -63,8 +69,8 @@ describe('findDropRule', () => {
     }
     expect(findRule(() => firewalld)).toEqual({
       rule: '',
-      place: { tool: 'firewalld', zone: 'public', denies: true },
-      isSure: false,
+      place: { tool: 'firewalld', zone: 'public', hasDenyRules: true },
+      isConfirmed: false,
     })
   })
 })
@@ -74,7 +80,7 @@ describe('opening a port to the other nodes', () => {
   it.each([
     [{ tool: 'ufw' } as const, 'ufw prepend allow proto udp from 10.0.0.15 to any port 4789'],
     [
-      { tool: 'firewalld', zone: 'public', denies: true } as const,
+      { tool: 'firewalld', zone: 'public', hasDenyRules: true } as const,
       `firewall-cmd --zone=public --add-rich-rule='rule priority="-100" family="ipv4" source address="10.0.0.15" port port="4789" protocol="udp" accept' && `,
     ],
     [

@@ -83,7 +83,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     ]
     const summaries = {
       done: () => `All ${result?.ways ?? 0} directions of the overlay work`,
-      standing: () => 'The overlay test has stopped',
+      describeState: () => 'The overlay test has stopped',
     }
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },

@@ -126,7 +126,7 @@ describe('server findings', () => {
   it('shows the error if Docker is running but not responding', () => {
     expect(findingFor(loadInspection('debianSid', failingEngine('timeout')), 'docker')).toMatchObject({
       severity: 'blocking',
-      text: 'It says timeout',
+      text: 'Failed with timeout',
       error: { code: 'timeout' },
     })
   })
