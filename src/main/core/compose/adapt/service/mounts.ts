@@ -31,15 +31,19 @@ export function adaptMounts(context: RuleContext): void {
     else mounts.items = kept
   }
   if (hasKey(context.node, 'use_api_socket')) {
+    const value = expandVariables(context, textIn(context.node, 'use_api_socket') ?? '')
+    const isEnabled = /^(?:true|yes|y|on)$/i.test(value)
     const { on } = context.propose({
       key: 'use_api_socket',
       effect: 'changed',
-      title: 'use_api_socket becomes a mount of docker.sock',
+      title: isEnabled
+        ? 'use_api_socket becomes a mount of docker.sock'
+        : 'use_api_socket is disabled, so it is removed',
       reason: 'Stack files do not support this key.',
       switchable: false,
     })
-    if (on) {
-      dropKey(context.node, 'use_api_socket')
+    if (on) dropKey(context.node, 'use_api_socket')
+    if (on && isEnabled) {
       const into = seqIn(context.node, 'volumes') ?? list([])
       into.items.push(plainScalar('/var/run/docker.sock:/var/run/docker.sock'))
       setKey(context.node, 'volumes', into)
