@@ -41,6 +41,20 @@ describe('withVolume', () => {
     ])
       expect(parse(withVolume(text, 'data', entry))['volumes']).toEqual({ data: expected })
   })
+  it.each([
+    'volumes: { a: {} } # note',
+    'volumes: {\n  a: {}, # note\n}',
+    'volumes:\n  { a: {}, data } # note',
+    'volumes: { data: { external: true }, a: {} } # note',
+  ])('edits the flow mapping in %j', (before) => {
+    const text = withVolume(`${before}\nservices: {}\n`, 'data', [
+      ...entry,
+      '  o: addr=nas,password=${PASSWORD}',
+    ])
+    const data = { driver: 'local', driver_opts: { type: 'nfs', o: 'addr=nas,password=${PASSWORD}' } }
+    expect(parse(text)).toEqual({ volumes: { a: {}, data }, services: {} })
+    expect(text).toContain('# note')
+  })
   it('preserves Windows line endings', () => {
     expect(withVolume(file.replaceAll('\n', '\r\n'), 'data', entry)).not.toMatch(/[^\r]\n/)
   })

@@ -1,4 +1,5 @@
 // Adds a volume declaration or mount to a Compose file. Edits lines directly to preserve comments, order and spacing.
+import { isMap, isNode, isScalar, parseDocument } from 'yaml'
 
 /** A key and the lines nested under it. */
 interface Block {
@@ -69,11 +70,28 @@ function editLines(text: string, change: (lines: readonly string[]) => readonly 
   return `${change(lines).join(ending)}${ending}`
 }
 
+/** Handles `volumes: { a: {} }`, which cannot take indented lines. Returns null for any other form. */
+function insertIntoFlowMapping(text: string, name: string, entry: readonly string[]): string | null {
+  const volumes = parseDocument(text).get('volumes')
+  if (!isMap(volumes) || volumes.flow !== true || volumes.items.length === 0) return null
+  const value = parseDocument(entry.join('\n') || '{}').toString({ collectionStyle: 'flow', lineWidth: 0 })
+  const declaration = `${name}: ${value.trim()}`
+  const existing = volumes.items.find(({ key }) => isScalar(key) && key.source === name)
+  const key = rangeOf((existing ?? volumes.items[0])?.key)
+  if (key === null) return null
+  const rest =
+    existing === undefined ? `, ${text.slice(key[0])}` : text.slice((rangeOf(existing.value) ?? key)[1])
+  return `${text.slice(0, key[0])}${declaration}${rest}`
+}
+
+const rangeOf = (node: unknown) => (isNode(node) ? (node.range ?? null) : null)
+
 /**
  * Adds a top-level volume declaration, replacing any with the same name.
  * @param entry the lines under the name, such as `driver: local`, nested with two spaces
  */
 export const withVolume = (text: string, name: string, entry: readonly string[]): string =>
+  insertIntoFlowMapping(text, name, entry) ??
   editLines(text, (lines) => {
     const volumes = findBlock(lines, 'volumes', topLevel(lines))
     const own = (indent: number): string[] => [
