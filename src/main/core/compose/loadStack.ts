@@ -67,7 +67,7 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
     files,
     lookup: variables.lookup,
     lookupGiven: variables.lookupGiven,
-    passedOn: (name: string, place: ComposeLocation) => variables.recordUse(name, null, place),
+    onPassThrough: (name: string, place: ComposeLocation) => variables.recordUse(name, null, place),
     problems,
   }
   const read = { ...files.read, variables: variables.referenced }

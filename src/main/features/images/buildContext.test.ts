@@ -67,7 +67,7 @@ describe('the archive', () => {
         },
       },
     }
-    await expect(bytesOf([shrunk])).rejects.toThrow('a changed while it was read: 3 of 9 bytes')
+    await expect(bytesOf([shrunk])).rejects.toThrow('a changed while it was being read: 3 of 9 bytes')
   })
 })
 

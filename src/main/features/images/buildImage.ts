@@ -74,7 +74,7 @@ export async function buildImage(
   }
   const summary = {
     done: () => (action.push ? `Pushed ${action.image}@${digest}` : `Built ${action.image}`),
-    standing: () =>
+    describeState: () =>
       id === ''
         ? 'No image was built'
         : digest === '' && action.push

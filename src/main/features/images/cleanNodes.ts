@@ -27,7 +27,7 @@ export function cleanNodes(
   let freed = 0
   const steps = nodes.map((node) => ({
     title: `Free space on ${node.hostname}`,
-    take: async (signal: AbortSignal) => {
+    run: async (signal: AbortSignal) => {
       const done = await withErrorPrefix(node.hostname, cleanNode(deps, node, planOf, signal))
       freed += done.bytes
       return { state: 'done', detail: done.detail, log: done.log } as const

@@ -52,7 +52,7 @@ const context = (overrides: Partial<ImageUsageContext> = {}): ImageUsageContext 
 })
 const service = (current: string, previous: string | null = null) => ({
   name: 'web',
-  present: current,
+  current,
   previous,
 })
 const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])

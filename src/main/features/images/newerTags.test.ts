@@ -83,7 +83,7 @@ describe('update checks', () => {
     tags: async ({ registry: host, path }, credentials) => {
       requests.push(`${host}/${path}`)
       if (host === 'private.test' && credentials === null)
-        throw new AppError('registry.refused', 'private.test wants a login.')
+        throw new AppError('registry.refused', 'private.test requires credentials.')
       return path === 'torrent' ? ['6.0.0', '14.3.9', '20.04.1'] : ['1.1', '1.2']
     },
     builtAt: async (_, tag) =>
@@ -92,10 +92,10 @@ describe('update checks', () => {
   }
   const lookUp = async (...images: string[]): Promise<NewerTag[]> => {
     const store = {
-      of: (image: string) => stored.get(image) ?? null,
-      keep: (found: Parameters<NewerTagStore['save']>[0]) => void stored.set(found.image, found),
+      get: (image: string) => stored.get(image) ?? null,
+      save: (found: Parameters<NewerTagStore['save']>[0]) => void stored.set(found.image, found),
     }
-    const parts = { book: store, registry, login: async () => logins, now: () => now }
+    const parts = { store, registry, login: async () => logins, now: () => now }
     let last: NewerTag[] = []
     for await (const each of findNewerTags(parts, images, never)) last = each
     return last.toSorted((a, b) => a.image.localeCompare(b.image))
@@ -142,12 +142,12 @@ it('retries a temporary registry failure after 10 minutes', async () => {
       tags: async () => ['1.1'],
       builtAt: async () => null,
       digest: async () => {
-        if (!isOnline) throw new AppError('registry.unreachable', 'shop.test did not answer.')
+        if (!isOnline) throw new AppError('registry.unreachable', 'shop.test did not respond.')
         return 'sha256:new'
       },
     }
-    const store = { of: () => stored, keep: (found: NonNullable<typeof stored>) => void (stored = found) }
-    const parts = { book: store, registry, login: async () => null, now: () => now }
+    const store = { get: () => stored, save: (found: NonNullable<typeof stored>) => void (stored = found) }
+    const parts = { store, registry, login: async () => null, now: () => now }
     let last: NewerTag[] = []
     for await (const each of findNewerTags(parts, ['shop.test/web:1.0'], never)) last = each
     return last[0]

@@ -50,7 +50,7 @@ export async function pullOnNodes(
   const nodes = resolveNodes(state, action.nodes)
   const steps = nodes.map((node) => ({
     title: `Pull ${image} on ${node.hostname}`,
-    take: async (signal: AbortSignal) => {
+    run: async (signal: AbortSignal) => {
       const pull = async (): Promise<void> => {
         const host = await tools.nodeHost(node.id, signal)
         await pullImage(await host.engine(signal), image, tools.logins, signal)

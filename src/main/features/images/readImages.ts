@@ -48,9 +48,9 @@ export async function* readImages(
   const query = {
     nodes: [...state.nodes.values()].filter(({ id }) => only === null || only.includes(id)),
     tools,
-    what: 'the images',
-    patienceMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
-    ask: (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) =>
+    subject: 'the images',
+    timeoutMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
+    query: (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) =>
       readNodeContents({ engine: nodeEngine, id }, { engine, names }, sized, deadline),
   }
   const recorded = new Set<NodeContents>()

@@ -10,7 +10,7 @@ it('records the images of running services even if their tasks were not loaded',
   ]
   const state = { ...sampleState({ services }), info: sampleInfo, partial: true }
   const see = vi.fn()
-  const clusters = { all: () => [{ id: 'large' }], picture: () => state }
+  const clusters = { all: () => [{ id: 'large' }], snapshot: () => state }
   const stop = watchImageUses({ clusters, uses: { record: see }, log: () => {} })
   vi.advanceTimersToNextTimer()
   stop()

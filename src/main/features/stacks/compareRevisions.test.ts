@@ -98,7 +98,7 @@ describe('comparing the running stack with its files', () => {
           stack: 'shop',
           labels: {},
           spec: scaled,
-          standing: { runs: null, running: 2, desired: 2, paused: false },
+          status: { runs: null, running: 2, desired: 2, paused: false },
         },
       ],
       networks: [],

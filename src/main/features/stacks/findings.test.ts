@@ -115,7 +115,7 @@ describe('ports', () => {
         severity: 'error',
         code: 'plan.portTaken',
         item: 'a',
-        message: 'Port 80/tcp of a is taken already by other.',
+        message: 'Port 80/tcp of a is already used by other.',
       },
     ])
     expect(findPortConflicts([port('a', 80), port('b', 80)], [])[0]?.message).toContain('a, in the same file')
@@ -268,8 +268,8 @@ describe('networks', () => {
   })
 
   it.each([
-    ['10.0.9.0/24', 'error', 'It overlaps with 10.0.0.0/16 of the network blog_net.'],
-    ['10.9.0.1/24', 'error', 'begins at its first address'],
+    ['10.0.9.0/24', 'error', 'This subnet overlaps with 10.0.0.0/16 in the network blog_net.'],
+    ['10.9.0.1/24', 'error', 'Use the first address of the subnet'],
     ['192.168.0.0/16', 'warning', 'node1 has the address 192.168.7.11'],
     ['10.9.0.0/24', null, ''],
   ])('with the subnet %s: %s', (Subnet, severity, message) => {
@@ -399,7 +399,7 @@ describe('names and modes', () => {
       stack: 'shop',
       labels: {},
       spec: { Mode: { Global: {} } },
-      standing: { runs: null, running: 1, desired: 1, paused: false },
+      status: { runs: null, running: 1, desired: 1, paused: false },
     }
     const wanted = {
       key: 'a',
@@ -433,7 +433,7 @@ describe('a planned service', () => {
       stack: 'blue',
       labels: {},
       spec: { TaskTemplate: template('id-common') },
-      standing: { runs: null, running: 1, desired: 1, paused: false },
+      status: { runs: null, running: 1, desired: 1, paused: false },
     }
     const live = { services: [blue], networks: [network('common')] }
     expect(findSharedNames([wanted('db', template('common'))], 'green', live)).toMatchObject([

@@ -69,7 +69,7 @@ export function createStacksFeature(
   }
   const branches = new BranchChanges(git)
   const catalogs = new Catalogs({ dataDir: deps.dataDir, git, log: deps.log })
-  const libraryDeps = { clusters, nodeLinks, catalogues: catalogs, revisions: stacks.revisions }
+  const libraryDeps = { clusters, nodeLinks, catalogs, revisions: stacks.revisions }
   const library = createTemplateLibrary(libraryDeps)
   return {
     git,

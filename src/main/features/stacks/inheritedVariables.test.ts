@@ -13,7 +13,7 @@ const createStores = (values: Readonly<Record<string, string>> | null) => ({
   revisions: {
     get: (id: string) => (id === 'r3' ? revisionFixture(3, { variables: ['TAG', 'DB_PASSWORD'] }) : null),
   },
-  variables: { kept: () => values },
+  variables: { get: () => values },
 })
 const text = "version: '3.8'\nservices: { web: { image: 'web:${TAG:-latest}', command: '${DB_PASSWORD}' } }\n"
 const source = (env: StackSource['env'] = {}): StackSource => ({

@@ -31,7 +31,7 @@ const live = (images: Images, replicas = 1): LiveSwarm => ({
     stack: 'shop',
     labels: {},
     spec: specOf(image, replicas),
-    standing: { runs: null, running: 1, desired: 1, paused: false },
+    status: { runs: null, running: 1, desired: 1, paused: false },
   })),
   networks: [],
   secrets: [],
@@ -41,7 +41,7 @@ const summarize = (history: Parameters<typeof findLiveRevisions>[0], now: LiveSw
   const { services, newest, lastComplete } = findLiveRevisions(history, now, 'shop')
   return {
     newest: newest?.revision.number ?? null,
-    whole: lastComplete?.revision.number ?? null,
+    lastComplete: lastComplete?.revision.number ?? null,
     services: [...services].map(
       ([name, { deployedBy, drift }]) => `${name} ${deployedBy.revision.number} ${drift.join()}`,
     ),
@@ -53,7 +53,7 @@ it('treats a detached deploy as live, not as drift', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'detached')
   expect(summarize([second, first], live({ web: 'web:2', api: 'api:2' }))).toEqual({
     newest: 2,
-    whole: 2,
+    lastComplete: 2,
     services: ['shop_web 2 ', 'shop_api 2 '],
   })
 })
@@ -62,7 +62,7 @@ it('tracks each service separately after a partial deploy, and undoes to the pre
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'failed')
   expect(summarize([second, first], live({ web: 'web:2', api: 'api:1' }))).toEqual({
     newest: 2,
-    whole: 1,
+    lastComplete: 1,
     services: ['shop_web 2 ', 'shop_api 1 '],
   })
 })
@@ -71,7 +71,7 @@ it('assigns a rolled-back service to the previous revision', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:1' }, 'rolledBack')
   expect(summarize([second, first], live({ web: 'web:1' }))).toMatchObject({
     newest: 1,
-    whole: 1,
+    lastComplete: 1,
     services: ['shop_web 1 '],
   })
 })
@@ -84,5 +84,5 @@ it('measures drift against the closest revision since the last successful deploy
 })
 
 it('finds no revision for a removed stack', () => {
-  expect(summarize([first], live({}))).toEqual({ newest: null, whole: null, services: [] })
+  expect(summarize([first], live({}))).toEqual({ newest: null, lastComplete: null, services: [] })
 })

@@ -45,7 +45,7 @@ export function findLiveRevisions(
         const deployed = by.document.digests[name]
         return deployed === undefined
           ? []
-          : [{ by, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
+          : [{ deployedBy: by, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
       })
       // The sort is stable, so the newer revision wins a tie.
       .toSorted((a, b) => a.drift.length - b.drift.length)

@@ -44,7 +44,7 @@ it('a renamed config keeps its name until its content changes', async () => {
   const fake = await fakeEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
   cleanups.push(() => fake.close())
   const revisions = revisionTable(openDatabase(folder()))
-  const secrets = { keep: async () => {}, one: () => null, forgetAll: () => {} }
+  const secrets = { save: async () => {}, get: () => null, forgetAll: () => {} }
   const named = file('web:1', '    name: shop_page_v2\n')
   revisions.add('', {
     stack: 'shop',
@@ -80,7 +80,7 @@ it('a renamed config keeps its name until its content changes', async () => {
       revisions,
       variables: createVariableStore(secrets),
       marks: createFingerprintStore(secrets),
-      images: { of: () => [] },
+      images: { list: () => [] },
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
       lastLocation: () => null,
       scaledByLoad: () => new Set<string>(),

@@ -61,7 +61,7 @@ export async function removeStack(
   ]
   const summary = {
     done: () => `${stack} was removed`,
-    standing: () =>
+    describeState: () =>
       [
         report.removed.length === 0
           ? 'Nothing was removed'

@@ -41,13 +41,13 @@ async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
     volumes.map(([name, node]) => ({ name, node, hostname: node })),
     {
       nodeHost: async (node) => {
-        if (node === 'node3') throw new AppError('nodeLink.none', 'No way to node3 is known.')
+        if (node === 'node3') throw new AppError('nodeLink.none', 'There is no route to node3.')
         return host
       },
     },
     report,
   )
-  const summary = { done: () => 'shop is removed', standing: () => `Removed: ${report.removed.join(', ')}` }
+  const summary = { done: () => 'Removed shop', describeState: () => `Removed: ${report.removed.join(', ')}` }
   const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
   const updates: StepStatus[] = []
   let error: unknown = null
@@ -67,7 +67,7 @@ it('continues after a volume fails, and reports the removed volumes', async () =
     ['data', 'node1'],
     ['data', 'node2'],
   ])
-  expect(String(error)).toMatch(/No way to node3 is known\. .*resource busy\. Removed 2 of 4 volumes\./)
+  expect(String(error)).toMatch(/There is no route to node3\. .*resource busy\. Removed 2 of 4 volumes\./)
   expect(String(error)).toContain('Removed: volume data on node1, volume data on node2')
   expect(log.join('\n')).toMatch(/Remove volume stuck on node1 failed: .*device or resource busy/)
 })
@@ -90,7 +90,7 @@ it('keeps a volume that another stack mounts, even without running tasks', async
     ['data', 'node1'],
   ])
   expect(error).toMatchObject({ code: 'volume.inUse' })
-  expect(String(error)).toContain('uploads stays: wiki_app mounts it. Removed 1 of 2 volumes.')
+  expect(String(error)).toContain('uploads cannot be removed: wiki_app mounts it. Removed 1 of 2 volumes.')
   expect(last?.steps).toMatchObject([{ state: 'failed' }])
   const removed = fake.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
   expect(removed).toEqual(['/volumes/data'])
@@ -108,7 +108,7 @@ it('waits until the connected engine releases a network, so that its name can be
   )
   const step = removeNetworksStep([{ id: 'n1', name: 'shop_default' }], [], { removed: [], inUse: [] })
   const tools = { engine: async () => engine.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const summary = { done: () => 'removed', standing: () => '' }
+  const summary = { done: () => 'removed', describeState: () => '' }
   const updates: StepStatus[] = []
   for await (const each of runSteps([step], summary, tools, new AbortController().signal)) updates.push(each)
   expect(updates.at(-1)).toMatchObject({ state: 'converged', steps: [{ detail: 'shop_default' }] })

@@ -223,7 +223,7 @@ export function removeVolumesStep(
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const removals = volumes.map((volume) => ({
         title: titleOf(volume),
-        take: async (stepSignal: AbortSignal) => {
+        run: async (stepSignal: AbortSignal) => {
           const manager = await tools.engine(stepSignal)
           await assertNotMounted(
             manager,

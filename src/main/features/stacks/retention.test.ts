@@ -97,10 +97,17 @@ describe('revisions', () => {
     const second = table.add('w1', newRevision)
     expect(table.add('w2', newRevision).number).toBe(1)
     expect(table.add('w1', { ...newRevision, stack: 'blog' }).number).toBe(1)
-    table.settle(first.id, 'converged', 'All is well')
+    table.settle(first.id, 'converged', 'Deployed successfully')
     expect(table.list('w1', 'shop').map(({ revision }) => revision)).toMatchObject([
       { id: second.id, number: 2, outcome: 'running', created: 1, updated: 2, removed: 3 },
-      { id: first.id, number: 1, outcome: 'converged', detail: 'All is well', who: 'ada', via: 'rest' },
+      {
+        id: first.id,
+        number: 1,
+        outcome: 'converged',
+        detail: 'Deployed successfully',
+        who: 'ada',
+        via: 'rest',
+      },
     ])
     expect(table.get(first.id)?.document).toEqual(document)
     expect(table.get('nothing')).toBeNull()
@@ -125,7 +132,7 @@ describe('revisions', () => {
     db.exec(`UPDATE stack_revisions SET document = json_set(document, '$.program', '1 another')`)
     const outcome = (isAlive: boolean) => revisionTable(db, () => isAlive).get(other)?.revision.outcome
     expect([outcome(true), outcome(false)]).toEqual(['running', 'detached'])
-    first.settle(other, 'converged', 'All is well')
+    first.settle(other, 'converged', 'Deployed successfully')
     expect(outcome(false)).toBe('converged')
   })
 

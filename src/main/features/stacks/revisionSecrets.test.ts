@@ -47,8 +47,8 @@ async function setUpStack(live: Live = {}) {
   cleanups.push(() => fake.close())
   const sealed = new Map<string, string>()
   const secrets = {
-    keep: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
-    one: (owner: string, hop = 0) => sealed.get(`${owner} ${hop}`) ?? null,
+    save: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
+    get: (owner: string, hop = 0) => sealed.get(`${owner} ${hop}`) ?? null,
     forgetAll: (owner: string) => void [0, 1].map((hop) => sealed.delete(`${owner} ${hop}`)),
   }
   const stacks = {
@@ -57,7 +57,7 @@ async function setUpStack(live: Live = {}) {
     variables: createVariableStore(secrets),
     marks: createFingerprintStore(secrets),
     images: {
-      of: () =>
+      list: () =>
         (live.used ?? []).map((image) => ({ service: 'shop_web', image, seenAt: '2026-01-01T00:00:00Z' })),
     },
     nodes: async () => ({ volumes: new Map(), holders: new Map() }),

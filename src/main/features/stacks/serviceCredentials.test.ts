@@ -14,7 +14,7 @@ const running = (image: string) =>
   })
 const web = running('ghcr.io/shop/web:1@sha256:aa')
 const found: ResolvedImage = { image: 'ghcr.io/shop/web:1@sha256:aa', platforms: null, warning: null }
-const timedOut: ResolvedImage = { ...found, warning: 'its registry did not answer within 15 s' }
+const timedOut: ResolvedImage = { ...found, warning: 'its registry did not respond within 15 s' }
 const refused: ResolvedImage = { ...found, isLoginRefused: true }
 
 it.each([

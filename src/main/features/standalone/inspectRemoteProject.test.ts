@@ -62,13 +62,21 @@ it('keeps a password in the host’s .env, and lists removed files and unset var
     'redis.conf': 'appendonly yes\n',
     'old.conf': '',
   })
-  expect(await inspect(first)).toEqual({ stay: [], go: [], unset: ['PORT'] })
+  expect(await inspect(first)).toEqual({ kept: [], removed: [], unset: ['PORT'] })
   await send(first)
 
   const text = await project({ 'compose.yaml': yaml('7.4') })
-  expect(await inspect(text)).toEqual({ stay: ['.env', 'old.conf', 'redis.conf'], go: [], unset: ['PORT'] })
+  expect(await inspect(text)).toEqual({
+    kept: ['.env', 'old.conf', 'redis.conf'],
+    removed: [],
+    unset: ['PORT'],
+  })
   const more = await project({ 'compose.yaml': yaml('7.4'), 'new.conf': '' })
-  expect(await inspect(more)).toEqual({ stay: ['.env', 'redis.conf'], go: ['old.conf'], unset: ['PORT'] })
+  expect(await inspect(more)).toEqual({
+    kept: ['.env', 'redis.conf'],
+    removed: ['old.conf'],
+    unset: ['PORT'],
+  })
   // An uploaded .env replaces the one on the host.
   const other = await project({ 'compose.yaml': yaml('7.4'), '.env': 'PORT=1' })
   expect((await inspect(other)).unset).toEqual(['REDIS_PASSWORD'])

@@ -90,7 +90,7 @@ export async function projectUp(
   }
   return toAcceptedAction(action, [send, up], {
     done: () => `${action.project} is up (${cli.command} ${cli.version})`,
-    standing: () =>
+    describeState: () =>
       folder === ''
         ? 'Nothing was started'
         : `Containers of ${action.project} that already started keep running; its files are in ${folder}`,
@@ -122,7 +122,7 @@ export async function projectDown(
   }
   return toAcceptedAction(action, [down, checkLeftoversStep(action.project)], {
     done: () => `${action.project} is down${action.volumes ? ' and its volumes were removed' : ''}`,
-    standing: () => `Parts of ${action.project} may still exist`,
+    describeState: () => `Parts of ${action.project} may still exist`,
   })
 }
 
@@ -189,7 +189,7 @@ async function* runCompose(
 const toAcceptedAction = (
   action: ActionOf<'compose.up' | 'compose.down'>,
   steps: readonly Step[],
-  summaries: { done(): string; standing(): string },
+  summaries: { done(): string; describeState(): string },
 ): AcceptedAction => ({
   target: { kind: 'project', id: null, name: action.project },
   follow: {

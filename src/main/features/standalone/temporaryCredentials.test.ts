@@ -50,8 +50,8 @@ async function up(docker: string, config: string | null, stopSignal = signal) {
     undefined,
     signal,
   )
-  const preface = `PATH=${home}:$PATH`
-  const found = { shell, command: 'docker compose', version: '2', asRoot: false, preface } as const
+  const preamble = `PATH=${home}:$PATH`
+  const found = { shell, command: 'docker compose', version: '2', asRoot: false, preamble } as const
   const script = upScript(found, 'shop', project, config !== null)
   const given = config === null ? {} : { input: config }
   return shell.run(`${envLines()}\n${script}`, { ...given, signal: stopSignal })

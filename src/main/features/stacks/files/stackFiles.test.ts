@@ -131,11 +131,11 @@ secrets: { s: { file: ./link } }
     expect(paths(source)).toEqual(['compose.yaml'])
     expect(loadStack(source).problems).toMatchObject([
       {
-        message: 'The file ../.env is not here.',
-        hint: 'It lies outside of the stack’s folder: add it beside the stack file and change its path here, or remove it from env_file.',
+        message: 'The file ../.env was not found.',
+        hint: 'The file is outside the stack’s folder. Add it next to the stack file and update this path, or remove it from env_file.',
         place: { file: 'compose.yaml', line: 1 },
       },
-      { message: 'The file ./link is not here.', place: { file: 'compose.yaml', line: 2 } },
+      { message: 'The file ./link was not found.', place: { file: 'compose.yaml', line: 2 } },
     ])
   })
 
@@ -207,7 +207,9 @@ describe('importing a Git repository', () => {
     writeFileSync(join(folder, 'compose.yaml'), 'services: {a: {image: y}}\n')
     expect((await readClone()).commit).not.toBe(first.commit)
     expect(readdirSync(folder).toSorted()).toEqual(['compose.yaml', 'node_modules'])
-    await expect(getLatestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow('without Git')
+    await expect(getLatestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow(
+      'is not a Git repository',
+    )
   })
 
   it('finds the head of the default branch, a branch or an annotated tag without cloning', async () => {
@@ -246,7 +248,7 @@ describe('importing a Git repository', () => {
       getLatestCommit({ url: `${origin}/shop.git`, ref: 'main' }, { env, gitLogin: () => login }, signal)
     try {
       await expect(readWith(null)).rejects.toMatchObject({ code: 'git.loginNeeded', field: 'url' })
-      await expect(readWith('mia:old')).rejects.toThrow('refuses the login')
+      await expect(readWith('mia:old')).rejects.toThrow('rejected the saved credentials')
       expect(await readWith('mia:token')).toBe(commit)
     } finally {
       server.close()
@@ -291,7 +293,7 @@ describe('importing a Git repository', () => {
         'git@git.lab: Permission denied (publickey)',
         'ssh-add',
       ],
-      ['remote: ERROR: No such project.\nremote:', 'No such project', 'may read the repository'],
+      ['remote: ERROR: No such project.\nremote:', 'No such project', 'has read access to the repository'],
     ])('reports the SSH error with a hint: %s', async (stderr, message, hint) => {
       const result = newest(home(`cat >&2 <<'END'\n${stderr}\nEND\nexit 255`))
       await expect(result).rejects.toMatchObject({

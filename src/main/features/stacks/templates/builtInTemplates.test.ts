@@ -6,7 +6,7 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import { firstVisit, type TemplateAnswers } from '../../../../shared/model/template.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
-import * as earlierVariables from '../inheritedVariables.ts'
+import * as inheritedVariables from '../inheritedVariables.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { findDeployedOrigin } from './firstVisit.ts'
 import { builtInTemplates } from './builtIn/index.ts'
@@ -204,11 +204,11 @@ it('keeps a generated password in an update, and refuses the update if the passw
     .toEqual({})
 
   // Without a keychain, a restart loses the variables.
-  const { withEarlierVariables } = earlierVariables
+  const { withInheritedVariables } = inheritedVariables
   const spy = vi
-    .spyOn(earlierVariables, 'withEarlierVariables')
+    .spyOn(inheritedVariables, 'withInheritedVariables')
     .mockImplementation((files, { revisions }) =>
-      withEarlierVariables(files, { revisions, variables: { get: () => null } }),
+      withInheritedVariables(files, { revisions, variables: { get: () => null } }),
     )
   onTestFinished(() => spy.mockRestore())
   await expect(handlers.stacks.newestFiles(target, context)).rejects.toMatchObject({

@@ -25,7 +25,7 @@ interface Group {
 export function pinToData(contexts: readonly RuleContext[]): void {
   const uses = contexts
     .filter((context) => definitionsOf(context).at(-1) === context)
-    .map((context) => ({ scene: context, volumes: localVolumes(context) }))
+    .map((context) => ({ context, volumes: localVolumes(context) }))
     .filter(({ volumes }) => volumes.length > 0)
   for (const [index, group] of groupsOf(uses).entries())
     for (const user of group.users)
@@ -53,7 +53,7 @@ function groupsOf(uses: readonly VolumeUser[]): readonly Group[] {
       const chosen = users.flatMap(
         ({ context: { stack, path } }) => stack.choices[`${path}.${id}`]?.way ?? [],
       )
-      return { users, place: hosts[0] ?? chosen[0] ?? null }
+      return { users, hostname: hosts[0] ?? chosen[0] ?? null }
     })
 }
 
