@@ -296,7 +296,7 @@ export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService
   return { ...spec, EndpointSpec: { ...rest, Ports } }
 }
 
-interface AddressOptions extends Route, Pick<AppResources, 'proxy' | 'network' | 'formerNetwork'> {
+interface AddressOptions extends Route, Pick<AppResources, 'proxy' | 'network' | 'previousNetwork'> {
   readonly app: string
 }
 

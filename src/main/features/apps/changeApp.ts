@@ -81,7 +81,7 @@ export async function planSettingsChange(
   const isCanaryRunning = hasCanary(state, app)
   if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined))
     throw canaryConflictError(app)
-  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, figures: tools.nodeMetrics() }
+  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, metrics: tools.nodeMetrics() }
   const fallbackHostname = action.volumes?.length
     ? chooseBuilder(state.nodes.values(), choice).node.hostname
     : ''

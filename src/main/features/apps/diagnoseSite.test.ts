@@ -116,7 +116,7 @@ test("distinguishes a missing Traefik route from the app's own 404", () => {
     text: 'Traefik has no route yet',
   })
   expect(diagnose(missing)).toMatchObject({ status: 'ok', text: 'Responds with 404' })
-  const proxy = { name: 'traefik', places: [node1], staging: false, isTooOld: true }
+  const proxy = { name: 'traefik', nodes: [node1], staging: false, isTooOld: true }
   expect(diagnose({ ...missing, isPlain404: true }, {}, { proxy }).text).toBe('Traefik is too old')
 })
 

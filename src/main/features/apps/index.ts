@@ -81,7 +81,7 @@ export function createAppsFeature(
   const { deps, store, clusters, nodeLinks, self } = core
   const { log } = deps
   const appStore = createAppStore(store.database)
-  const run = (...of: [connectionId: string, wish: Parameters<RunAction>[1]]) => runAction(...of, self)
+  const run = (...args: [connectionId: string, request: Parameters<RunAction>[1]]) => runAction(...args, self)
   const connectedApps = (): WatchedApp[] =>
     clusters.all().flatMap(({ id, readOnly }) => {
       const state = clusters.snapshot(id)

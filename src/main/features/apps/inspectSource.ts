@@ -47,13 +47,13 @@ export const inspectSource = (
     const plan = await detectAppInContext(appContext, overrides)
     const workspaceRoot = plan.type === 'nodejs' ? await findWorkspaceRoot(folder, root) : null
     if (workspaceRoot === null) return { plan, context: appContext, ...commit }
-    const place = `${relativePosixPath(workspaceRoot, folder)}/`
+    const appPath = `${relativePosixPath(workspaceRoot, folder)}/`
     const context = {
       ...(await read(
         workspaceRoot,
-        envExampleFiles.map((name) => `${place}${name}`),
+        envExampleFiles.map((name) => `${appPath}${name}`),
       )),
-      place,
+      appPath,
     }
     return { plan: await detectAppInContext(context, overrides), context, ...commit }
   })

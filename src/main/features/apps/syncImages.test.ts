@@ -11,7 +11,7 @@ it('keeps running periodically after an error', async () => {
     .mockImplementationOnce(() => {
       throw new Error('The database is busy.')
     })
-  const work = vi.fn(async () => {}).mockRejectedValueOnce(new Error('node1 does not answer.'))
+  const work = vi.fn(async () => {}).mockRejectedValueOnce(new Error('node1 is not responding.'))
   const log = vi.fn()
   const stop = forEachPeriodically({ intervalMs: 1000, all, holdsLease: () => true, log }, work)
   await vi.advanceTimersByTimeAsync(3000)
@@ -21,15 +21,15 @@ it('keeps running periodically after an error', async () => {
 })
 
 it('copies no images on a read-only connection', async () => {
-  const reject = () => Promise.reject(new Error('It was asked for.'))
+  const reject = () => Promise.reject(new Error('Unexpected call.'))
   const tools = {
-    picture: reject,
+    clusterState: reject,
     nodeHost: reject,
     imageRegistry: reject,
-    unreached: () => new Set<string>(),
+    unreachableNodes: () => new Set<string>(),
   }
   const deps = { tools, engine: reject }
   const { signal } = new AbortController()
-  await expect(syncImages({ ...deps, readOnly: false }, () => {}, signal)).rejects.toThrow('asked for')
+  await expect(syncImages({ ...deps, readOnly: false }, () => {}, signal)).rejects.toThrow('Unexpected call')
   await syncImages({ ...deps, readOnly: true }, () => {}, signal)
 })

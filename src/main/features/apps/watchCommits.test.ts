@@ -249,7 +249,7 @@ it.each([
 it('runs at most four checks at a time, across polls', async () => {
   const finishers: Array<() => void> = []
   const checkBranch = () => new Promise<void>((resolve) => void finishers.push(resolve))
-  branches = Array.from({ length: 8 }, (_, index) => ({ id: `slow${index}`, look: checkBranch }))
+  branches = Array.from({ length: 8 }, (_, index) => ({ id: `slow${index}`, check: checkBranch }))
   void watch.poll(startTime)
   void watch.poll(startTime + MINUTE_MS)
   await expect.poll(() => finishers.length).toBe(4)

@@ -173,7 +173,7 @@ async function readOnNode(
       volume: use.volume,
       paused: shouldPause ? (await listRunningHolders(host, use.volume, signal)).map(({ id }) => id) : [],
       logins: tools.logins,
-      say: progress.setStatus,
+      setStatus: progress.setStatus,
       onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
     }
     yield* withMountedVolume(host, options, signal, read)

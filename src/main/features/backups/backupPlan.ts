@@ -81,7 +81,7 @@ export function planBackup(
   earlier: readonly EarlierBackup[] = [],
 ): BackupPlan {
   const { state, volumes, mounts } = inventory
-  const context = { ...inventory, all: findData(state, volumes), isStill: meanwhile !== 'run' }
+  const context = { ...inventory, all: findData(state, volumes), isQuiesced: meanwhile !== 'run' }
   const unsupported = findUnsupported(state, volumes, mounts)
   if (sources.length > 0) {
     const items = withoutDuplicates(sources.flatMap((source) => itemsOf(source, context)))

@@ -142,9 +142,9 @@ test('encrypts if the destination has a passphrase, and decrypts only with that 
 test('leaves no files if the source fails, the backup is canceled or the folder is missing', async () => {
   async function* broken(): AsyncIterable<Uint8Array> {
     yield randomBytes(1_000_000)
-    throw new Error('the link broke')
+    throw new Error('the connection was lost')
   }
-  await expect(backups.add('nas', volume, broken(), signal)).rejects.toThrow('the link broke')
+  await expect(backups.add('nas', volume, broken(), signal)).rejects.toThrow('the connection was lost')
 
   const stopping = new AbortController()
   async function* endless(): AsyncIterable<Uint8Array> {
@@ -217,7 +217,7 @@ test('fails if the destination stores less than it accepted', async () => {
 test('records a failed restore without its message, and redacts what earlier versions recorded', async () => {
   const backup = await backups.add('nas', volume, toStream('data'), signal)
   const manifest = join(folder, backup.path)
-  await backups.recordLoad(backup, { error: new AppError('link.lost', 'The link broke.') })
+  await backups.recordLoad(backup, { error: new AppError('link.lost', 'The connection was lost.') })
   expect(store.listCached()[0]?.tested).toBeUndefined()
   await backups.recordLoad(backup, { error: new AppError('host.commandFailed', 'INSERT Jane Doe') })
   expect(store.listCached()[0]?.tested?.passed).toBe(false)

@@ -86,7 +86,7 @@ export async function removeBackups(
   const destinations = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
     ([destination, copies]) => ({
       title: `Remove ${pluralize(copies.length, 'backup')} from ${destination}`,
-      take: async (signal: AbortSignal) => {
+      run: async (signal: AbortSignal) => {
         await tools.copies.remove(
           copies.map(({ copy: path }) => ({ destination, path })),
           signal,

@@ -38,7 +38,7 @@ let replicas: number
 let scaled: ScaledServices
 
 const planFor = (user: Service) =>
-  vi.spyOn(planning, 'restorePlan').mockResolvedValue({
+  vi.spyOn(planning, 'planRestore').mockResolvedValue({
     backup: backupAt('2026-01-01T00:00:00.000Z'),
     node,
     volume: 'uploads',
@@ -68,13 +68,13 @@ beforeEach(async () => {
     return ['/tasks', '/containers/json'].includes(path) ? { body: [] } : undefined
   })
   planFor(serviceOf('web'))
-  vi.spyOn(loading, 'loadCopy').mockImplementation(async function* () {
+  vi.spyOn(loading, 'loadBackup').mockImplementation(async function* () {
     yield { detail: 'Loading' }
     return { summary: '1 file', expected: [] }
   })
   vi.spyOn(swapVolumes, 'findImageWithShell').mockResolvedValue('web:1')
   vi.spyOn(verifyRestore, 'verifyVolume').mockResolvedValue()
-  vi.spyOn(verifyRestore, 'verifyingServices').mockReturnValue({
+  vi.spyOn(verifyRestore, 'verifyServicesStep').mockReturnValue({
     title: 'Check',
     async *run() {
       yield { detail: 'Checking' }

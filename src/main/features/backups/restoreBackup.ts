@@ -96,7 +96,7 @@ export async function restoreBackup(
     isInPlace || users.length === 0
       ? ''
       : `; ${formatList(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it`
-  const summaries = { done: () => restore.describe() + moved, standing: () => restore.describe() }
+  const summaries = { done: () => restore.describe() + moved, describeState: () => restore.describe() }
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },

@@ -98,7 +98,7 @@ export async function planRestore(
       ? await planNewVolume(backup, into, from, context)
       : await planInPlace(backup, from, context)
   for (const user of target.users) refuseDataLoss(user, target, database)
-  const plan = { copy: backup, server, database, ...target }
+  const plan = { backup, server, database, ...target }
   await verifyRunningServer(plan, context)
   return plan
 }

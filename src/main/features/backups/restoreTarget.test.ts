@@ -54,7 +54,7 @@ describe('the node of a restore in place', () => {
     users: [{ constraints: [] }],
     taskNodeIds: new Set<string>(),
   }
-  const both = { held: [held('node2'), held('node3')], unreached: [] }
+  const both = { instances: [held('node2'), held('node3')], unreachable: [] }
   it('is where the service runs, not where the backup was made', () =>
     expect(findVolumeInUse(both, { ...usage, taskNodeIds: new Set(['id-node3']) }).node.hostname).toBe(
       'node3',
@@ -64,8 +64,8 @@ describe('the node of a restore in place', () => {
     expect(findVolumeInUse(both, { ...usage, users }).node.hostname).toBe('node3')
   })
   it('is not an outdated volume while the service runs on an unreachable node', () => {
-    const unreached = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
-    const context = { held: [held('node2')], unreached }
+    const unreachable = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
+    const context = { instances: [held('node2')], unreachable }
     expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
       expect.objectContaining({ code: 'input.invalid' }),
     )

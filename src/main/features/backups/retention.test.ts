@@ -137,7 +137,7 @@ test('a restore test that does not pass fails the backup and deletes nothing', a
   const prune = vi.fn<ScopedBackups['prune']>(async () => [])
   const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })
   const steps = {
-    engine: () => Promise.reject(new AppError('link.lost', 'The link broke.')),
+    engine: () => Promise.reject(new AppError('link.lost', 'The connection was lost.')),
     state: () => emptyClusterState({ state: 'idle' }),
   }
   const finish = (testEveryDays: number) =>

@@ -122,7 +122,7 @@ export async function testBackup(
   const closing = {
     done: () =>
       `The backup of ${backup.name} ${backup.empty === true || isEmptySummary(summary) ? 'is empty' : 'can be restored'}: ${summary}`,
-    standing: () => 'Services and their data were not touched',
+    describeState: () => 'Services and their data were not touched',
   }
   return {
     target: { kind: 'volume', id: null, name: backup.name },

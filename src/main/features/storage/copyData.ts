@@ -57,7 +57,7 @@ export async function* copyData(
       Mounts: [mount(from, '/from', true), mode === 'check' ? anonymous : mount(to, '/to', false)],
     },
   }
-  const job = { about, what: `Copying ${from} to ${to}`, logins: request.logins }
+  const job = { about, description: `Copying ${from} to ${to}`, logins: request.logins }
   try {
     const { status, output } = yield* runContainer(host, body, job, signal)
     if (status !== 0) throw toCopyError(status, output, { from, to })

@@ -25,7 +25,7 @@ export async function createVolumes(
   const volumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
   const nodeSteps = nodes.map(({ id, hostname }) => ({
     title: `Create ${name} on ${hostname}`,
-    take: async (stepSignal: AbortSignal) => {
+    run: async (stepSignal: AbortSignal) => {
       const host = await tools.nodeHost(id, stepSignal)
       const wasCreated = await createVolume(await host.engine(stepSignal), volumeSpec, stepSignal)
       return wasCreated

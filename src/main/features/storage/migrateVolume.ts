@@ -70,7 +70,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
         : withWarnings(
             `${formatList(moved) || pluralize(0, 'service')} ${moved.length === 1 ? 'uses' : 'use'} ${name} now`,
           ),
-    standing: () => {
+    describeState: () => {
       if (moved.length === 0) return `No service was moved; ${volume} is still in use`
       const rest =
         moved.length < total
@@ -206,7 +206,7 @@ function copySteps(
   const mode = keepRunning.length === 0 ? 'verify' : 'copy'
   return copies.map(({ node }) => ({
     title: `Copy on ${node.hostname}`,
-    async *take(_: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    async *run(_: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
         if (createdOn.length === 0 && stops.length > 0) {
           yield { detail: 'Waiting for the stopped containers to exit' }

@@ -24,7 +24,7 @@ function browse(...results: ReadonlyArray<Partial<ShellResult> | AppError>) {
 }
 
 it('tries the next node if the server blocks one', async () => {
-  expect(await browse(notInstalled, new AppError('nodeLink.none', 'No way.'), blocked, success)).toEqual({
+  expect(await browse(notInstalled, new AppError('nodeLink.none', 'No route.'), blocked, success)).toEqual({
     hostname: 'node4',
     exports: [
       { path: '/srv/nfs', clients: '*' },
@@ -34,7 +34,7 @@ it('tries the next node if the server blocks one', async () => {
 })
 
 it('prefers the first server error over a node connection error', async () => {
-  const all = [new AppError('nodeLink.none', 'No way.'), blocked, { code: 124 }, notInstalled]
+  const all = [new AppError('nodeLink.none', 'No route.'), blocked, { code: 124 }, notInstalled]
   await expect(browse(...all)).rejects.toMatchObject({
     code: 'volume.mountFailed',
     message: 'node2 could not list the exports of 10.0.0.5: clnt_create: RPC: Unable to receive.',

@@ -30,9 +30,9 @@ export async function* readVolumes(
   const query = {
     nodes: [...state.nodes.values()],
     tools,
-    what: 'the volumes',
-    patienceMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
-    ask: (nodeEngine: Engine, _node: object, deadline: AbortSignal) =>
+    subject: 'the volumes',
+    timeoutMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
+    query: (nodeEngine: Engine, _node: object, deadline: AbortSignal) =>
       listNodeVolumes(nodeEngine, sized, deadline),
   }
   for await (const { readings, found, ended } of queryNodes(query, signal)) {

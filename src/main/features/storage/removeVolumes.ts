@@ -33,7 +33,7 @@ export async function removeVolumes(
   }
   const removals = targets.map(({ node, name }) => ({
     title: `Remove ${name} from ${node.hostname}`,
-    take: async (stepSignal: AbortSignal) => {
+    run: async (stepSignal: AbortSignal) => {
       const host = await tools.nodeHost(node.id, stepSignal)
       const wasRemoved = await removeVolume(await host.engine(stepSignal), name, action.force, stepSignal)
       return wasRemoved

@@ -9,7 +9,7 @@ function server(devices: string[], { nfs3 = [] as string[], writable = true, sil
     if (options === null)
       return {
         status: 1,
-        said: script.includes(` ${silentPort} -e`) ? 'port said nc: timed out' : 'port open',
+        output: script.includes(` ${silentPort} -e`) ? 'port said nc: timed out' : 'port open',
       }
     const { device = '', o = '' } = options
     const isNfs3 = o.includes('nfsvers=3')
@@ -18,7 +18,7 @@ function server(devices: string[], { nfs3 = [] as string[], writable = true, sil
       return { outcome: 'no-such-export', cause: 'not found', volume: null }
     const folder = /mkdir -p '?\.\/([^ ']+)/.exec(script)?.[1]
     if (folder !== undefined) created.push(`${device.replace(/\/$/, '')}/${folder}`)
-    return { status: script === 'true' || writable ? 0 : 1, said: '' }
+    return { status: script === 'true' || writable ? 0 : 1, output: '' }
   }
   const check = (device: string, createFolder = false) => {
     const options = { type: device.startsWith('//') ? 'cifs' : 'nfs', device, o: 'addr=nas.test' }

@@ -26,7 +26,7 @@ export interface ShareTarget {
 export type RunScript = (
   options: Options | null,
   script: string,
-) => Promise<{ readonly status: number; readonly said: string } | MountFailure>
+) => Promise<{ readonly status: number; readonly output: string } | MountFailure>
 
 const CONTAINER_TIMEOUT_MS = 90_000
 const MAX_MISSING_LEVELS = 4
@@ -64,7 +64,7 @@ export async function checkShareTarget(
   const created = await run(parentOptions(options, fix.folder), createFolderScript(fix.folder))
   if (!('status' in created)) throw mountError(created.cause)
   if (created.status !== 0)
-    throw mountError(`the folder ${fix.folder} could not be created (${created.said})`, {
+    throw mountError(`the folder ${fix.folder} could not be created (${created.output})`, {
       hint: 'Create the folder on the server.',
     })
   const again = await run(options, 'true')
@@ -129,7 +129,7 @@ const serverOf = (options: Options): string =>
 async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
   // Only a container that fails returns its output.
   const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
-  const portResult = parsePortOutput('said' in result ? result.said : '')
+  const portResult = parsePortOutput('output' in result ? result.output : '')
   return portResult.kind === 'closed' && portResult.outcome === 'silent'
 }
 

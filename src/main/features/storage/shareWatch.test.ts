@@ -105,7 +105,7 @@ describe('ShareWatch', () => {
 describe('share findings', () => {
   const alertsFor = (...shares: MountedShare[]) => {
     const state = { ...swarm(2), shares }
-    const seen = { name: 'prod', state, health: clusterHealth(state), figures: null, failures: () => [] }
+    const seen = { name: 'prod', state, health: clusterHealth(state), metrics: null, failures: () => [] }
     return evaluateRules(defaultAlertRules, seen, 0).active.map(({ key, details }) => [key, details.severity])
   }
 

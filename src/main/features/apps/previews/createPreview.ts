@@ -1,6 +1,6 @@
 // Creates a preview: resolves its branch and environment, then deploys it like any other app.
 import { toBuildFields } from '../deployLatestCommit.ts'
-import { deployApp as deployWish } from '../../../../shared/actions/apps.ts'
+import { deployApp as deployAppAction } from '../../../../shared/actions/apps.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
 import {
@@ -229,7 +229,7 @@ export async function createPreview(
       },
     )
   const headers = { ...address.headers, 'X-Robots-Tag': 'noindex' }
-  const deploy = deployWish.schema.parse({
+  const deploy = deployAppAction.schema.parse({
     kind: 'app.deploy',
     app: name,
     preview: mark,

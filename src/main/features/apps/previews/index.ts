@@ -39,7 +39,7 @@ export function createPreviews({ clusters }: Core, { git, contexts, store, run, 
   const reconciler = new PreviewReconciler(store)
   const tools = (id: string) => ({
     repositories: clusters.connection(id).demo ? fakeRepositories : real,
-    keepContext: (context: BuildContext) => contexts.add(context),
+    cacheContext: (context: BuildContext) => contexts.add(context),
     isChanging: (name: string) => isChanging(id, name),
   })
   const handlers: Handlers['previews'] = {

@@ -161,7 +161,7 @@ it('previews open pull requests except forks, and removes a preview only once th
   expect(await reconcile()).toMatchObject([{ kind: 'app.preview', pullRequest: 1 }])
   services.push(preview('a', 1))
   expect(await reconcile()).toEqual([])
-  for (requests of [new Error('The server does not answer.'), []]) expect(await reconcile()).toEqual([])
+  for (requests of [new Error('The server is not responding.'), []]) expect(await reconcile()).toEqual([])
   requests = [request(1, 'a', { isOpen: false })]
   expect(await reconcile()).toMatchObject([{ kind: 'app.remove', because: 'pull request #1 is closed' }])
 })

@@ -89,7 +89,7 @@ export class PreviewReconciler {
     return [...urls].map(([app, url]) => ({
       id: `previews ${cluster.id} ${app}`,
       repository: { connectionId: cluster.id, url, follower: `previews of ${app}` },
-      look: (signal, isPushed) => this.reconcile(cluster, app, isPushed, signal),
+      check: (signal, isPushed) => this.reconcile(cluster, app, isPushed, signal),
     }))
   }
 

@@ -51,7 +51,7 @@ test.each(runnable)('%s writes files atomically', async (_, open) => {
   const data = randomBytes(20_000_000)
   async function* chunks(shouldFail: boolean): AsyncIterable<Uint8Array> {
     for (let at = 0; at < data.length; at += 700_000) yield data.subarray(at, at + 700_000)
-    if (shouldFail) throw new Error('the source broke')
+    if (shouldFail) throw new Error('the source failed')
   }
   const paths = async (): Promise<string[]> => (await place.list('', signal)).map(({ path }) => path)
 
@@ -62,7 +62,7 @@ test.each(runnable)('%s writes files atomically', async (_, open) => {
   ])
   expect((await buffer(place.read('prod eu/web/a.zst', signal))).equals(data)).toBe(true)
 
-  await expect(place.write('prod eu/web/b.zst', chunks(true), signal)).rejects.toThrow('the source broke')
+  await expect(place.write('prod eu/web/b.zst', chunks(true), signal)).rejects.toThrow('the source failed')
   expect(await paths()).toEqual(['prod eu/web/a.zst'])
   await place.remove(['prod eu/web/a.zst', 'prod eu/web/gone.zst'], signal)
   expect(await paths()).toEqual([])

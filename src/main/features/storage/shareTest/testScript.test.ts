@@ -32,7 +32,7 @@ describe('the share test script', () => {
   it('writes, reads back, measures and cleans up', async () => {
     const { code, output } = await run(shareScript(nfs))
     const result = parseShareOutput(output, code)
-    expect(result).toMatchObject({ outcome: 'ok', said: null })
+    expect(result).toMatchObject({ outcome: 'ok', message: null })
     expect(result.writeBytesPerSecond).toBeGreaterThan(0)
     expect(result.latencyMs).toBeGreaterThanOrEqual(0)
     expect(readdirSync(folder)).toEqual([])
@@ -62,7 +62,7 @@ describe('the share test script', () => {
     expect(code).toBe(0)
     expect(parseShareOutput(output, code)).toMatchObject({
       outcome: 'no-space',
-      said: expect.stringContaining('No space left'),
+      message: expect.stringContaining('No space left'),
       writeBytesPerSecond: null,
     })
     const quota = "share small dd: error writing '/x': Disk quota exceeded\nshare written"
