@@ -5,6 +5,7 @@ import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
@@ -30,30 +31,33 @@ export interface DatabaseBackups {
   readonly error: AppErrorData | null
 }
 
-const backsUp = ({ on, actions }: AutomationRule, name: string): boolean =>
+type DatabaseService = Pick<Service, 'name' | 'stack'>
+
+const backsUp = ({ on, actions }: AutomationRule, { name, stack }: DatabaseService): boolean =>
   on &&
   actions.some(
     (action) =>
       action.kind === 'backup.create' &&
-      (action.sources.length === 0 ||
-        action.sources.some((each) => each.kind === 'database' && each.service === name)),
+      (action.sources.length === 0
+        ? action.stack === undefined || action.stack === stack
+        : action.sources.some((each) => each.kind === 'database' && each.service === name)),
   )
 
-export function useDatabaseBackups(): (name: string) => DatabaseBackups {
+export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBackups {
   const client = useClient()
   const connectionId = useConnectionId()
   const { reading, error } = useBackups(connectionId)
   const { value } = useLatest(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
-  return (name) => {
+  return (service) => {
     const data = reading?.data.find(
-      (each) => each.kind !== 'volume' && each.name === name && each.cluster === null,
+      (each) => each.kind !== 'volume' && each.name === service.name && each.cluster === null,
     )
     const isKnown = value !== null && data?.excluded !== true
     return {
       data: data ?? (reading?.ended === true ? null : undefined),
-      rule: isKnown ? (value.rules.find((rule) => backsUp(rule, name)) ?? null) : undefined,
+      rule: isKnown ? (value.rules.find((rule) => backsUp(rule, service)) ?? null) : undefined,
       error,
     }
   }

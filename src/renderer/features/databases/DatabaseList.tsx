@@ -49,7 +49,7 @@ export const DatabaseList = ({ databases }: ListProps) =>
 function WithBackups({ databases }: ListProps) {
   const backupsOf = useDatabaseBackups()
   return databases.map((database) => (
-    <Database key={database.service.id} database={database} backups={backupsOf(database.service.name)} />
+    <Database key={database.service.id} database={database} backups={backupsOf(database.service)} />
   ))
 }
 
