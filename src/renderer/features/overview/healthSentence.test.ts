@@ -55,10 +55,12 @@ test('a lost quorum leads the sentence', () => {
   const lost = reason({
     kind: 'quorumLost',
     severity: 'critical',
-    text: '1 of 3 managers answers',
+    text: '1 of 3 managers is reachable',
     link: null,
   })
-  expect(read(health({ overall: 'critical', reasons: [lost] }))).toBe('No quorum: 1 of 3 managers answers.')
+  expect(read(health({ overall: 'critical', reasons: [lost] }))).toBe(
+    'No quorum: 1 of 3 managers is reachable.',
+  )
 })
 
 test.each([
@@ -108,4 +110,12 @@ test('a failure during an update is not presented as the cause of the update', (
   expect(read(health({ ongoing: [updating] }))).toBe(
     'All 2 services running, while web is updating (its health check fails).',
   )
+})
+
+test.each([
+  ['quorumTight', '2 of 3 managers are reachable', 'Quorum at risk'],
+  ['certificateEnds', 'the certificate of node3 expires in 5 days', '1 problem'],
+] as const)('only a quorum problem is reported as a risk to quorum: %s', (kind, text, lead) => {
+  const reasons = [reason({ kind, text, link: null })]
+  expect(read(health({ overall: 'degraded', reasons }))).toBe(`${lead}: ${text}.`)
 })

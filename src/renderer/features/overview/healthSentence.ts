@@ -140,7 +140,8 @@ function formatLead(
   })
   if (counts.length > MAX_KINDS) return formatPlural(reasons.length, 'problem')
   if (counts.length > 0) return counts.join(', ')
-  if (reasons.length > 0) return 'Quorum at risk'
+  if (reasons.some(({ kind }) => kind === 'quorumTight')) return 'Quorum at risk'
+  if (reasons.length > 0) return formatPlural(reasons.length, 'problem')
   const expected = services.filter(({ health }) => health !== 'stopped' && health !== 'complete')
   if (expected.some(({ health }) => health !== 'running')) return 'No problems'
   if (expected.length === 0) return services.length === 0 ? `No services${scope} yet` : 'No problems'
