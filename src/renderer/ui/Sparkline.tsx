@@ -25,7 +25,7 @@ export const Sparkline = memo(function Spark({ points, maxStep, color }: Sparkli
   return (
     <svg
       className={classes.spark}
-      data-colour={color}
+      data-color={color}
       viewBox={`0 0 ${WIDTH_PX} ${HEIGHT_PX}`}
       preserveAspectRatio="none"
       aria-hidden="true"

@@ -38,7 +38,7 @@ export function nodeStatus(
   runningTasks = 0,
 ): LabeledStatus {
   if (node.state === 'down') return { status: 'bad', word: 'Down' }
-  if (node.state === 'disconnected') return { status: 'bad', word: 'Out of reach' }
+  if (node.state === 'disconnected') return { status: 'bad', word: 'Disconnected' }
   if (node.manager?.reachability === 'unreachable') return { status: 'bad', word: 'Unreachable' }
   if (node.availability === 'drain')
     return { status: 'hold', word: runningTasks > 0 ? 'Draining' : 'Drained' }

@@ -182,7 +182,7 @@ export function withUnknownHostKey(
   return withFailedCheck(setup, id, {
     about: 'hostKey',
     text: 'The host key is not known yet',
-    reason: 'Somebody else could answer in its place.',
+    reason: 'Another server could be impersonating it.',
     error: error.toData(),
   })
 }

@@ -10,10 +10,10 @@ describe('parseReplicas', () => {
 
   it.each([
     [-1, 'Replicas cannot be negative.'],
-    [1.5, 'Replicas are a whole number.'],
+    [1.5, 'Enter a whole number.'],
     ['x', 'Enter a whole number.'],
     ['', 'Enter a whole number.'],
-    [1e9, 'At most 1,000,000 replicas.'],
+    [1e9, 'The maximum is 1,000,000 replicas.'],
   ])('rejects %s with a field error', (typed, error) =>
     expect(parseReplicas(typed)).toEqual({ errors: { replicas: error } }),
   )

@@ -47,7 +47,7 @@ function open(
   responses: {
     readonly preview?: (input: ActionRequest) => ActionPreview
     readonly run?: (input: ActionRequest) => Promise<unknown>
-    readonly picture?: () => AsyncIterable<unknown>
+    readonly snapshot?: () => AsyncIterable<unknown>
   } = {},
 ) {
   const run = vi.fn(responses.run ?? (() => Promise.resolve({})))
@@ -57,8 +57,8 @@ function open(
   // A partial client shows that the dialogs call only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { watch: responses.picture ? saved : neverYields },
-    cluster: { watch: responses.picture },
+    connections: { watch: responses.snapshot ? saved : neverYields },
+    cluster: { watch: responses.snapshot },
     actions: { watch: neverYields, preview: previewMock, run },
   } as unknown as Client
   const transport = liveValue<TransportStatus>({ state: 'open' })
@@ -136,9 +136,9 @@ describe('scaling', () => {
 
   it.each([
     ['-1', 'Replicas cannot be negative.'],
-    ['1.5', 'Replicas are a whole number.'],
+    ['1.5', 'Enter a whole number.'],
     ['x', 'Enter a whole number.'],
-    ['1000000000', 'At most 1,000,000 replicas.'],
+    ['1000000000', 'The maximum is 1,000,000 replicas.'],
   ])('rejects %s with a field error', async (typed, reason) => {
     const dialog = open([scale])
     const field = screen.getByRole('textbox', { name: 'Replicas' })
@@ -172,7 +172,7 @@ describe('removing', () => {
   })
 
   it('resumes at the rejected action without repeating earlier actions', async () => {
-    const conflict = new AppError('engine.conflict', 'web was changed meanwhile.')
+    const conflict = new AppError('engine.conflict', 'web was changed by someone else.')
     let rejections = 1
     const dialog = open(
       [
@@ -191,9 +191,9 @@ describe('removing', () => {
     await waitFor(() => expect(confirm).toBeEnabled())
     await userEvent.click(confirm)
     expect(await screen.findByText('web was rejected; 1 of 2 are in progress.')).toBeVisible()
-    expect(screen.getByText('web was changed meanwhile.')).toBeVisible()
+    expect(screen.getByText('web was changed by someone else.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Check again' }))
-    expect(screen.queryByText('web was changed meanwhile.')).toBeNull()
+    expect(screen.queryByText('web was changed by someone else.')).toBeNull()
     await userEvent.click(screen.getByRole('button', { name: 'Restart 2 services' }))
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())
     expect(
@@ -217,11 +217,11 @@ describe('while the cluster changes', () => {
       }
     }
     const dialog = open([{ kind: 'volume.remove', volumes: [{ node: 'n1', name: 'data' }] }], {
-      picture: state,
+      snapshot: state,
       preview: () =>
         preview({
           consequences: [
-            { tone: 'bad', text: mounts ? 'app mounts it.' : 'What is in it is lost.', detail: '' },
+            { tone: 'bad', text: mounts ? 'app mounts it.' : 'Its data will be lost.', detail: '' },
           ],
           confirm: 'Remove data',
           destructive: true,
@@ -232,13 +232,13 @@ describe('while the cluster changes', () => {
     const field = await screen.findByRole('textbox', { name: 'Type data to confirm' })
     const user = userEvent.setup({ advanceTimers: vi.advanceTimersByTime })
     await user.type(field, 'data')
-    expect(screen.getByText('What is in it is lost.')).toBeVisible()
+    expect(screen.getByText('Its data will be lost.')).toBeVisible()
     const callsBefore = dialog.ask.mock.calls.length
     mounts = true
     for (let times = 0; times < 20; times += 1) await act(() => vi.advanceTimersByTimeAsync(50).then(push))
     await act(() => vi.advanceTimersByTimeAsync(1_500))
     expect(screen.getByText('app mounts it.')).toBeVisible()
-    expect(screen.queryByText('What is in it is lost.')).toBeNull()
+    expect(screen.queryByText('Its data will be lost.')).toBeNull()
     expect(field).toHaveValue('data')
     expect(dialog.ask.mock.calls.length - callsBefore).toBeLessThanOrEqual(3)
   })
@@ -296,7 +296,7 @@ describe('changing the image', () => {
     expect(field).toHaveValue('nginx:1.27')
     await userEvent.clear(field)
     await userEvent.type(field, 'a b')
-    expect(await screen.findByText(/An image reads/)).toBeVisible()
+    expect(await screen.findByText(/Use the format \[registry/)).toBeVisible()
   })
 })
 

@@ -25,7 +25,7 @@ describe('the reason why changes are blocked', () => {
   it('names the required role if the token lacks it', () => {
     const cluster = { connection: connection({ role: 'operator' }), link: connected, problem: null }
     expect(getBlockedReason(cluster)).toBeNull()
-    expect(getBlockedReason(cluster, 'admin')).toBe('This needs the role Admin')
+    expect(getBlockedReason(cluster, 'admin')).toBe('This requires the Admin role')
   })
   it('is the connection state while disconnected', () => {
     expect(getBlockedReason({ connection: connection(), link: { state: 'idle' }, problem: null })).toBe(
@@ -33,9 +33,9 @@ describe('the reason why changes are blocked', () => {
     )
   })
   it('is the message of a swarm error', () => {
-    const problem = new AppError('swarm.noQuorum', '1 of 3 managers answers.').toData()
+    const problem = new AppError('swarm.noQuorum', '1 of 3 managers is reachable.').toData()
     expect(getBlockedReason({ connection: connection(), link: connected, problem })).toBe(
-      '1 of 3 managers answers.',
+      '1 of 3 managers is reachable.',
     )
   })
 })

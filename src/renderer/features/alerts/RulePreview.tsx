@@ -54,7 +54,7 @@ interface HistoryChartProps {
 
 /** Charts the last week of the node or service that would have fired most often, with the rule's threshold. */
 function HistoryChart({ highest: { name, times, percents }, threshold }: HistoryChartProps) {
-  const lines = useMemo(() => [{ values: percents, colour: 'chart-3' as const, dashed: false }], [percents])
+  const lines = useMemo(() => [{ values: percents, color: 'chart-3' as const, dashed: false }], [percents])
   return (
     <figure className={classes.history}>
       <div className={classes.plot}>

@@ -92,7 +92,7 @@ it('lets the user re-enter a lost webhook address, and keeps the rules of the ch
   expect(await screen.findByText('Inactive: enter its address again')).toBeVisible()
   await press('Edit #ops')
   await userEvent.click(await screen.findByRole('button', { name: 'Save' }))
-  expect(await screen.findByText(/Enter an address that begins/)).toBeVisible()
+  expect(await screen.findByText(/Enter a URL that starts/)).toBeVisible()
   const dialog = screen.getByRole('dialog')
   await userEvent.type(within(dialog).getByLabelText('Address'), 'https://chat.example/hook')
   await userEvent.click(within(dialog).getByRole('button', { name: 'Save' }))

@@ -27,7 +27,7 @@ const plan: AlwaysOnMove = {
   logins: [],
   obstacle: null,
 }
-const control = { close: vi.fn(), setTitle: vi.fn(), hold: vi.fn() }
+const control = { close: vi.fn(), setTitle: vi.fn(), setLocked: vi.fn() }
 
 it.each([true, false])('warns before a move unless somebody is notified: %s', async (notifies) => {
   renderCluster(<MoveClusters host="server" control={control} />, {

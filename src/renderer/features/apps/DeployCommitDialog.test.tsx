@@ -92,7 +92,7 @@ it('switches to an already built commit, and builds any other commit or tag', as
 it('asks for repository credentials and accepts an unlisted commit', async () => {
   const { page, dialog, field } = await open({
     'apps.offers': () => {
-      throw new AppError('git.loginNeeded', 'The repository is private, or is not there.')
+      throw new AppError('git.loginNeeded', 'The repository is private or does not exist.')
     },
   })
   expect(await dialog.findByRole('form', { name: 'Credentials for git.lab' })).toBeVisible()

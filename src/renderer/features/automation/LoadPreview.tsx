@@ -68,8 +68,8 @@ function describePreview(preview: Preview, range: 'day' | 'week'): string {
 function HistoryChart({ preview: { times, needed, replicas } }: { readonly preview: Preview }) {
   const lines = useMemo(
     () => [
-      { values: needed, colour: 'chart-3' as const, dashed: false },
-      { values: replicas, colour: 'accent' as const, dashed: true },
+      { values: needed, color: 'chart-3' as const, dashed: false },
+      { values: replicas, color: 'accent' as const, dashed: true },
     ],
     [needed, replicas],
   )

@@ -165,7 +165,7 @@ describe('the rule editor', () => {
     await choose('Time zone', 'UTC')
     await choose('Services', 'api')
     await press('Change…')
-    await fill('Replicas of each', '7')
+    await fill('Replicas per service', '7')
     await press('Apply')
     await press('Save')
     const actions = ['web', 'api'].map((name) => ({ ...scale, service: name, replicas: 7 }))

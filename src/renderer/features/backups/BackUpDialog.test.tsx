@@ -62,7 +62,7 @@ const answers = {
 const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhile: 'run' }
 
 function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
-  const control = { close: () => {}, setTitle: () => {}, hold: () => {} }
+  const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }
   return renderCluster(
     <InitialTrigger value={when}>
       <BackUpDialog

@@ -85,12 +85,12 @@ describe('switching autolock on', () => {
     view.emitOperation({
       ...running,
       state: 'failed',
-      error: new AppError('engine.failed', 'The engine refused it.').toData(),
+      error: new AppError('engine.failed', 'Docker rejected the request.').toData(),
     })
-    expect(await screen.findByText('The engine refused it.')).toBeVisible()
+    expect(await screen.findByText('Docker rejected the request.')).toBeVisible()
     expect(view.inputsOf('swarm.unlockKey')).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Close' }))
-    await waitFor(() => expect(screen.queryByText('The engine refused it.')).toBeNull())
+    await waitFor(() => expect(screen.queryByText('Docker rejected the request.')).toBeNull())
   })
 
   it('can retry loading the key', async () => {
@@ -98,11 +98,11 @@ describe('switching autolock on', () => {
     const view = await switchOn({
       'swarm.unlockKey': () => {
         tries += 1
-        return tries === 1 ? Promise.reject(new AppError('timeout', 'No answer.')) : { key }
+        return tries === 1 ? Promise.reject(new AppError('timeout', 'No response.')) : { key }
       },
     })
     view.emitOperation({ ...running, state: 'converged' })
-    expect(await screen.findByText('No answer.')).toBeVisible()
+    expect(await screen.findByText('No response.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
     expect(await screen.findByText(key)).toBeVisible()
   })

@@ -219,7 +219,7 @@ describe('restoring', () => {
     expect(confirm).toBeDisabled()
     const address = dialog.getByRole('textbox', { name: /Advertise address/ })
     await userEvent.type(address, 'a b')
-    expect(dialog.getByText(/An address holds no spaces/)).toBeVisible()
+    expect(dialog.getByText(/Enter an address without spaces/)).toBeVisible()
     await userEvent.clear(address)
     await userEvent.click(dialog.getByLabelText(/Unlock key/))
     await userEvent.paste(key)

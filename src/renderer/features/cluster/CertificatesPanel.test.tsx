@@ -92,7 +92,7 @@ it('explains how to finish a rotation that is blocked by down nodes', async () =
   const downNode = expiringIn('node9', 12, { nodeId: 'n9', currentRoot: false })
   const overrides = { ca: { validUntil: null, fingerprint: '', rotating: true } }
   const view = renderPanel([expiringIn('node1', 89), downNode], overrides, {
-    picture: { ...stateWith([node({ id: 'n9', hostname: 'node9', state: 'down' })]) },
+    snapshot: { ...stateWith([node({ id: 'n9', hostname: 'node9', state: 'down' })]) },
   })
   expect(
     await screen.findByText('This node is down. The rotation finishes once it is back or removed'),
@@ -110,7 +110,7 @@ it('uses the progress of the operation for a rotation started in Swarmdeck', asy
 })
 
 it('disables rotation with a reason on a read-only connection', () => {
-  renderPanel([], {}, { picture: { connection: connection({ readOnly: true }) } })
+  renderPanel([], {}, { snapshot: { connection: connection({ readOnly: true }) } })
   expect(screen.getByRole('button', { name: 'Rotate the CA…' })).toHaveAccessibleDescription(
     'This connection is read-only',
   )

@@ -41,7 +41,7 @@ it('shows a load error once and keeps the panels that do not depend on it', asyn
   const view = renderCluster(<ClusterPage />, {
     answers: {
       ...answers,
-      'swarm.details': () => Promise.reject(new AppError('engine.invalid', 'The engine refused it.')),
+      'swarm.details': () => Promise.reject(new AppError('engine.invalid', 'Docker rejected the request.')),
     },
   })
   expect(await screen.findByText("The swarm's settings could not be read.")).toBeVisible()

@@ -61,10 +61,12 @@ describe('a join command', () => {
 
   it('shows an error if the token cannot be read', async () => {
     renderCluster(panel(), {
-      answers: { 'swarm.joinToken': () => Promise.reject(new AppError('swarm.noQuorum', 'Nobody leads.')) },
+      answers: {
+        'swarm.joinToken': () => Promise.reject(new AppError('swarm.noQuorum', 'The swarm has no leader.')),
+      },
     })
     await userEvent.click(screen.getByRole('button', { name: 'Show the manager token' }))
-    expect(await screen.findByText('Nobody leads.')).toBeVisible()
+    expect(await screen.findByText('The swarm has no leader.')).toBeVisible()
   })
 
   it('rotates the token after a preview', async () => {
@@ -74,7 +76,7 @@ describe('a join command', () => {
         'actions.preview': () => ({
           title: 'Rotate the worker token?',
           intro: '',
-          consequences: [{ tone: 'warn', text: 'The old token lets nobody in any more.', detail: '' }],
+          consequences: [{ tone: 'warn', text: 'The old token stops working.', detail: '' }],
           commands: ['docker swarm join-token --rotate worker'],
           confirm: 'Rotate token',
           destructive: false,
@@ -85,7 +87,7 @@ describe('a join command', () => {
       },
     })
     await userEvent.click(screen.getByRole('button', { name: 'Rotate the worker token…' }))
-    expect(await screen.findByText('The old token lets nobody in any more.')).toBeVisible()
+    expect(await screen.findByText('The old token stops working.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Rotate token' }))
     await waitFor(() =>
       expect(view.inputsOf('actions.run')).toEqual([

@@ -75,9 +75,9 @@ describe('editing the settings', () => {
   it('shows field errors for values that Docker would reject', async () => {
     const { drawn: view, dialog, type, confirm } = await edit()
     await type(/Node certificate lifetime/, '0.01')
-    expect(await dialog.findByText('At least one hour.')).toBeVisible()
+    expect(await dialog.findByText('Enter at least one hour.')).toBeVisible()
     await type(/Snapshot every/, '0')
-    expect(await dialog.findByText('At least 1.')).toBeVisible()
+    expect(await dialog.findByText('Enter at least 1.')).toBeVisible()
     expect(confirm()).toBeDisabled()
     expect(view.inputsOf('actions.preview')).toEqual([])
   })
@@ -86,7 +86,7 @@ describe('editing the settings', () => {
     const { drawn: view, dialog, type, confirm } = await edit()
     await userEvent.click(dialog.getByRole('button', { name: 'Add an external CA' }))
     await type(/Address of CA 1/, 'http://ca.example.com')
-    expect(await dialog.findByText('An external CA is reached with https://.')).toBeVisible()
+    expect(await dialog.findByText('The URL of an external CA must start with https://.')).toBeVisible()
     await type(/Address of CA 1/, 'https://ca.example.com/sign')
     expect(await accessibilityFindings()).toEqual([])
     await waitFor(() => expect(confirm()).toBeEnabled())
@@ -117,7 +117,7 @@ describe('editing the settings', () => {
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     expect(await dialog.findByText('The heartbeat is 9 s by now.')).toBeVisible()
-    await userEvent.click(dialog.getByRole('button', { name: 'Look again' }))
+    await userEvent.click(dialog.getByRole('button', { name: 'Check again' }))
     await waitFor(() =>
       expect(dialog.getByRole('textbox', { name: /Dispatcher heartbeat/ })).toHaveValue('9 s'),
     )

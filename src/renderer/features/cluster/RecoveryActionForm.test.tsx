@@ -5,7 +5,7 @@ import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { RecoveryActionForm } from './RecoveryActionForm.tsx'
 
 it('keeps the title of its action while a field is invalid', async () => {
-  const control = { close: vi.fn(), hold: vi.fn(), setTitle: vi.fn() }
+  const control = { close: vi.fn(), setLocked: vi.fn(), setTitle: vi.fn() }
   renderCluster(
     <RecoveryActionForm
       connectionId="c1"

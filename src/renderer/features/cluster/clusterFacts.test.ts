@@ -85,8 +85,8 @@ describe('the managers', () => {
   })
 
   it.each([
-    [{ managers: 3, reachable: 3, needed: 2 }, 'Quorum holds, 1 can fail', 'ok'],
-    [{ managers: 3, reachable: 2, needed: 2 }, 'Quorum is tight, none can fail', 'warn'],
+    [{ managers: 3, reachable: 3, needed: 2 }, 'Quorum healthy, 1 can fail', 'ok'],
+    [{ managers: 3, reachable: 2, needed: 2 }, 'Quorum at risk, none can fail', 'warn'],
     [{ managers: 1, reachable: 1, needed: 1 }, 'One manager, none can fail', 'ok'],
     [{ managers: 3, reachable: 1, needed: 2 }, 'Quorum lost, 1 must recover', 'bad'],
   ])('summarize quorum %o as %s', (quorum, word, status) => {
@@ -208,7 +208,7 @@ describe('backups', () => {
     [1, 1, false, 'It is the only manager, so the swarm cannot be changed during the backup.'],
     [5, 4, true, 'Quorum is maintained with 3 of 5 managers.'],
   ])('describe quorum with %i managers, %i of them up', (managers, reachable, holds, message) => {
-    expect(describeBackupQuorum(managers, reachable)).toEqual({ holds, words: message })
+    expect(describeBackupQuorum(managers, reachable)).toEqual({ holds, message })
   })
 
   it('get file names that are valid on every OS', () => {

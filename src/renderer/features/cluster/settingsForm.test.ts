@@ -24,11 +24,11 @@ describe('the settings form', () => {
   })
 
   it.each([
-    ['certificateLife', '30', 'certificateSeconds', 'At least one hour.'],
+    ['certificateLife', '30', 'certificateSeconds', 'Enter at least one hour.'],
     ['certificateLife', '', 'certificateSeconds', 'Enter a number.'],
-    ['snapshotInterval', '0', 'snapshotInterval', 'At least 1.'],
-    ['snapshotInterval', '1.5', 'snapshotInterval', 'A whole number.'],
-    ['taskHistory', '-2', 'taskHistory', 'At least 0, or -1 for all.'],
+    ['snapshotInterval', '0', 'snapshotInterval', 'Enter at least 1.'],
+    ['snapshotInterval', '1.5', 'snapshotInterval', 'Enter a whole number.'],
+    ['taskHistory', '-2', 'taskHistory', 'Enter 0 or more, or -1 to keep all.'],
     ['heartbeatSeconds', 'x', 'heartbeatSeconds', 'Enter a number.'],
   ])('rejects %s %j with a field error', (field, typed, path, reason) => {
     const form = {
@@ -52,7 +52,7 @@ describe('the settings form', () => {
       errors: Object.fromEntries(
         ['externalCas', 'externalCas.1', 'externalCas.1.url'].map((path) => [
           path,
-          'An external CA is reached with https://.',
+          'The URL of an external CA must start with https://.',
         ]),
       ),
     })

@@ -56,8 +56,8 @@ describe('an ssh address', () => {
 
   test('rejects an invalid host and a missing user', () => {
     expect(errorsOf(ssh({ target: { ...emptyHop(), host: 'deploy@node1/etc' } }))).toEqual({
-      'target.host': 'A host name holds letters, digits, dots and hyphens only; no path.',
-      'target.user': 'Enter the login.',
+      'target.host': 'Use only letters, digits, dots and hyphens in the host name. Do not include a path.',
+      'target.user': 'Enter a user name.',
     })
   })
 

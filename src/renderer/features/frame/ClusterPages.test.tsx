@@ -45,7 +45,7 @@ function show(
     synced,
     live: false,
     asOf: '2026-01-31T10:00:00.000Z',
-    problem: problem === null ? null : new AppError(problem, 'The engine did not answer.').toData(),
+    problem: problem === null ? null : new AppError(problem, 'Docker did not respond.').toData(),
   }
   const noop = (): void => {}
   const store: ClusterStore = {
@@ -76,19 +76,19 @@ it('keeps the page visible during a temporary error and shows the error', () => 
   show('timeout')
   expect(screen.getByText('the page')).toBeInTheDocument()
   expect(screen.getByText('Cannot read the cluster. Retrying automatically.')).toBeInTheDocument()
-  expect(screen.getByText('The engine did not answer.')).toBeInTheDocument()
+  expect(screen.getByText('Docker did not respond.')).toBeInTheDocument()
 })
 
 it('replaces the page for a swarm state error', () => {
   show('swarm.none')
   expect(screen.queryByText('the page')).toBeNull()
-  expect(screen.getByRole('heading', { name: 'This engine is in no swarm' })).toBeInTheDocument()
+  expect(screen.getByRole('heading', { name: 'This server is not in a swarm' })).toBeInTheDocument()
 })
 
 it('replaces the page for any error before the first snapshot', () => {
   show('timeout', false)
   expect(screen.queryByText('the page')).toBeNull()
-  expect(screen.getByText('The engine did not answer.')).toBeInTheDocument()
+  expect(screen.getByText('Docker did not respond.')).toBeInTheDocument()
 })
 
 it('shows only the lists that need no tasks while tasks are loading', () => {

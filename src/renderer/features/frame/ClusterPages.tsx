@@ -46,13 +46,13 @@ function Pages({ store }: { readonly store: ClusterStore }) {
     return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
   }
   const hasLists = synced || state.nodes.length > 0
-  if (!hasLists) return <ClusterPlaceholder picture={state} />
+  if (!hasLists) return <ClusterPlaceholder state={state} />
   return (
     <>
-      <ConnectionBanner picture={state} />
+      <ConnectionBanner state={state} />
       <div className={classes.page} data-stale={(synced && !live) || undefined}>
         <TableScope value={connection.stacks === undefined ? null : scope}>
-          {synced || worksWithoutTasks ? <Outlet /> : <ClusterPlaceholder picture={state} />}
+          {synced || worksWithoutTasks ? <Outlet /> : <ClusterPlaceholder state={state} />}
         </TableScope>
       </div>
     </>

@@ -16,7 +16,7 @@ import { notifyError } from '../connections/notifyError.ts'
 import { OtherManagers } from '../cluster/recovery/OtherManagers.tsx'
 import classes from './Frame.module.css'
 
-export function ClusterPlaceholder({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function ClusterPlaceholder({ state }: { readonly state: ClusterSnapshot }) {
   const api = useApi()
   const { connection, link } = state
   switch (link.state) {

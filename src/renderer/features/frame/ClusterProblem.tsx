@@ -18,7 +18,7 @@ export interface ClusterProblemProps {
 }
 
 export function ClusterProblem({ problem, connection, onRetry }: ClusterProblemProps) {
-  const page = { connection, onLookAgain: onRetry }
+  const page = { connection, onRefresh: onRetry }
   switch (problem.code) {
     case 'swarm.none':
       return <NoSwarmPage {...page} />

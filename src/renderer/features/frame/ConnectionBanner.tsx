@@ -16,7 +16,7 @@ import { notifyError } from '../connections/notifyError.ts'
 import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
 import { Banner } from './Banner.tsx'
 
-export function ConnectionBanner({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot }) {
   const wire = useTransportStatus()
   const api = useApi()
   const { connection, link, live } = state

@@ -9,7 +9,7 @@ import { OfflineBanner } from './OfflineBanner.tsx'
 const Banners = () => (
   <>
     <OfflineBanner />
-    <ConnectionBanner picture={useCluster()} />
+    <ConnectionBanner state={useCluster()} />
   </>
 )
 

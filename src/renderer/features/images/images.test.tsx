@@ -84,7 +84,7 @@ describe('the Images page', () => {
             newer({ tag: '1.3', step: 'minor' }),
             newer({
               image: 'shop/web:1.0',
-              error: new AppError('registry.refused', 'It wants a login.').toData(),
+              error: new AppError('registry.refused', 'The registry requires credentials.').toData(),
             }),
           ],
         ],
@@ -96,7 +96,7 @@ describe('the Images page', () => {
     expect(await row('web:1.2')).toHaveTextContent(/Kept.*Rollback of shop_web/)
     expect(await screen.findByText('1.3')).toBeVisible()
     expect(screen.getByText(/login required/)).toBeVisible()
-    expect(screen.getByText(/1 of 3 nodes could not be asked; their images are not shown/)).toBeVisible()
+    expect(screen.getByText(/1 of 3 nodes could not be queried, so their images are not shown/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
 })
@@ -128,7 +128,7 @@ describe('freeing space', () => {
     const { user, cluster, dialog } = await open()
     expect(await dialog.findByText('Free 400 MiB on 2 nodes?')).toBeVisible()
     const plan = dialog.getByRole('region', { name: 'Plan for n1' })
-    expect(plan).toHaveTextContent(/Removed from n1.*web:1\.0no task for 12 d/)
+    expect(plan).toHaveTextContent(/Removed from n1.*web:1\.0unused for 12 d/)
     expect(plan).toHaveTextContent(/Stays on n1.*version of shop_web.*previous version of shop_web/)
     expect(dialog.getByRole('checkbox', { name: 'Free space on n3' })).toBeDisabled()
     expect(dialog.getByText(/The key of 10.0.0.13 is not known/)).toBeVisible()

@@ -286,7 +286,7 @@ function cellTexts(line: LogRow['line'], columns: readonly LogColumn[] | null): 
   return [summaryOf(parsed, columns), ...columns.map(({ name }) => parsed.fields.get(name) ?? '')]
 }
 
-interface LineProps extends Pick<LogLinesProps, 'stamps' | 'taskName' | 'colourOf' | 'onOpenTrace'> {
+interface LineProps extends Pick<LogLinesProps, 'stamps' | 'taskName' | 'colorOf' | 'onOpenTrace'> {
   readonly row: LogRow
   readonly columns: readonly LogColumn[] | null
   readonly isDetailed: boolean

@@ -41,7 +41,7 @@ export function taskItems(
       note: nodeId === null ? '' : (hostname(nodeId) ?? shortId(nodeId)),
       lines: buffer.byTask.get(id) ?? 0,
       ended: task === undefined || endedPhases.has(task.phase),
-      colour: colorOf(index),
+      color: colorOf(index),
     }
   })
 }
@@ -58,7 +58,7 @@ export function serviceItems(buffer: LogBuffer, services: readonly Service[]): r
       ended: false,
     })),
     ...removed.map((id) => ({ id, name: shortId(id), note: 'removed', ended: true })),
-  ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, colour: colorOf(index) }))
+  ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, color: colorOf(index) }))
 }
 
 /** Shortens `shop_api.3` to `api.3`, for pages whose title already names the stack. */

@@ -56,7 +56,7 @@ describe('reading a log', () => {
       async function* () {
         yield lines(['2026-01-01T00:00:01Z', 'a'], ['2026-01-01T00:00:02Z', 'b'])
         wire.set({ state: 'lost', nextTryAt: null })
-        throw new AppError('rpc.disconnected', 'The page lost its link.')
+        throw new AppError('rpc.disconnected', 'The page lost its connection.')
       },
       async function* () {
         yield lines(
@@ -82,7 +82,7 @@ describe('reading a log', () => {
         yield linesOf('slow', ['2026-01-01T00:00:01Z', 's1'])
         yield linesOf('fast', ['2026-01-01T00:00:09Z', 'f1'])
         wire.set({ state: 'lost', nextTryAt: null })
-        throw new AppError('rpc.disconnected', 'The page lost its link.')
+        throw new AppError('rpc.disconnected', 'The page lost its connection.')
       },
       async function* () {
         yield linesOf('slow', ['2026-01-01T00:00:01Z', 's1'], ['2026-01-01T00:00:02Z', 's2'])

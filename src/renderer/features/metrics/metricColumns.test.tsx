@@ -34,7 +34,7 @@ it('shows node metrics, the reason for missing values and the age of stale value
         nodeId: 'n3',
         error: {
           code: 'ssh.unreachable',
-          message: 'node3 does not answer.',
+          message: 'node3 is not responding.',
           hint: 'Check its cable.',
           retryable: true,
         },
@@ -48,10 +48,10 @@ it('shows node metrics, the reason for missing values and the age of stale value
   expect((await cellsOf('node2')).some((text) => text?.includes('2 min') && text.includes('57%'))).toBe(true)
 
   const row = await screen.findByRole('row', { name: /node3/ })
-  const [dash] = within(row).getAllByRole('button', { name: /^Not known: node3 does not answer/ })
+  const [dash] = within(row).getAllByRole('button', { name: /^Unknown: node3 is not responding/ })
   if (dash === undefined) throw new Error('no dash')
   await userEvent.hover(dash)
-  expect(await screen.findByRole('tooltip')).toHaveTextContent('node3 does not answer. Check its cable.')
+  expect(await screen.findByRole('tooltip')).toHaveTextContent('node3 is not responding. Check its cable.')
 })
 
 it('does not mark metrics as stale if a large cluster is polled slowly', async () => {

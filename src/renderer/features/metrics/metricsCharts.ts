@@ -122,7 +122,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
       lines: history.network.map((series, index) => {
         const name = series.name === 'in' ? 'received' : 'sent'
         const color = index === 0 ? 'chart-3' : 'chart-4'
-        return { name, short: name, values: series.values, colour: color, dashed: index > 0 }
+        return { name, short: name, values: series.values, color, dashed: index > 0 }
       }),
       band: null,
       breakdown: [],
@@ -133,7 +133,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
   ]
 }
 
-interface ChartSeries extends Pick<ChartView, 'lines' | 'band' | 'parts' | 'total'> {}
+interface ChartSeries extends Pick<ChartView, 'lines' | 'band' | 'breakdown' | 'total'> {}
 
 interface ViewInput extends ChartSeries, Pick<ChartView, 'id' | 'title' | 'note' | 'format'> {
   /** Rounds the highest value up to the top of the scale. */
@@ -179,7 +179,7 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
   const breakdown = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null
   if (isSum || breakdown.length === 0) {
-    const whole = total === null ? [] : [{ name: '', short: '', values: total, colour: color, dashed: false }]
+    const whole = total === null ? [] : [{ name: '', short: '', values: total, color, dashed: false }]
     return { lines: whole, band: null, breakdown, total }
   }
   const named = breakdown

@@ -25,11 +25,11 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 /** Renders the checkbox below the error at first, and with the other fields once it is checked. */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode
-  readonly afterRefusal: (error: AppErrorData) => ReactNode
+  readonly afterError: (error: AppErrorData) => ReactNode
 } {
   const checkbox = <ForceCheckbox {...props} />
   return {
     inForm: (error) => (props.force && error === null ? checkbox : null),
-    afterRefusal: ({ details }) => (props.force || details?.['forcible'] === true ? checkbox : null),
+    afterError: ({ details }) => (props.force || details?.['forcible'] === true ? checkbox : null),
   }
 }

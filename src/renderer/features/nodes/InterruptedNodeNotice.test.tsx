@@ -19,7 +19,7 @@ const interrupted = operation({
   state: 'stopped',
   ending: 'stop',
   detail: 'node3 is still paused: it takes no new tasks',
-  error: new AppError('cancelled', 'Swarmdeck ended in the middle.', {
+  error: new AppError('cancelled', 'Swarmdeck exited during the operation.', {
     details: { cutOff: true, who: 'ana' },
   }).toData(),
   undo: { kind: 'node.availability', node: 'n3', availability: 'active' },

@@ -76,14 +76,17 @@ describe('a working connection', () => {
       {},
       {
         answers: {
-          'nodes.disk': () => ({ parts: categories, notes: ['Container logs: ops may not become root.'] }),
+          'nodes.disk': () => ({
+            parts: categories,
+            notes: ['Container logs: ops does not have root access.'],
+          }),
         },
       },
     )
     const disk = within(screen.getByRole('region', { name: 'Disk' }))
     expect(await disk.findByText('billing_db 14 GiB')).toBeVisible()
     expect(disk.getByText('22 GiB')).toBeVisible()
-    expect(disk.getByText('Container logs: ops may not become root.')).toBeVisible()
+    expect(disk.getByText('Container logs: ops does not have root access.')).toBeVisible()
     expect(disk.getByRole('button', { name: 'Free space…' })).toBeEnabled()
   })
   it('can be retested in read-only mode, because a test changes nothing', async () => {
@@ -97,11 +100,11 @@ describe('a working connection', () => {
       {
         answers: {
           'nodes.machine': () =>
-            machine({ certificate: null, notes: ['The certificate: ops may not become root.'] }),
+            machine({ certificate: null, notes: ['The certificate: ops does not have root access.'] }),
         },
       },
     )
-    expect(await screen.findByText('The certificate: ops may not become root.')).toBeVisible()
+    expect(await screen.findByText('The certificate: ops does not have root access.')).toBeVisible()
     expect(screen.getByText('Unknown')).toBeVisible()
   })
   it('shows an error with a retry button if the system information cannot be read', async () => {
@@ -112,7 +115,7 @@ describe('a working connection', () => {
         answers: {
           'nodes.machine': () => {
             reads += 1
-            if (reads === 1) throw new AppError('link.lost', 'The link broke.')
+            if (reads === 1) throw new AppError('link.lost', 'The connection was lost.')
             return machine()
           },
         },
@@ -127,7 +130,12 @@ describe('a working connection', () => {
 describe('a failed connection', () => {
   it('shows the error, the attempts and a hint, and does not query the node', async () => {
     const attempts = [
-      { way: 'direct', address: 'root@10.20.0.14', code: 'ssh.unreachable', message: 'It does not answer.' },
+      {
+        way: 'direct',
+        address: 'root@10.20.0.14',
+        code: 'ssh.unreachable',
+        message: 'It is not responding.',
+      },
       {
         way: 'throughManager',
         address: 'root@10.20.0.14 through m',
@@ -136,7 +144,7 @@ describe('a failed connection', () => {
       },
     ]
     const view = renderTab({
-      state: failed('ssh.unreachable', '10.20.0.14:22 does not answer.', { details: { tried: attempts } }),
+      state: failed('ssh.unreachable', '10.20.0.14:22 is not responding.', { details: { tried: attempts } }),
     })
     const notice = within(screen.getByRole('alert'))
     expect(notice.getByText('node4 cannot be reached.')).toBeVisible()
@@ -153,7 +161,7 @@ describe('a failed connection', () => {
   it('keeps the previous data and marks it as outdated', async () => {
     const view = renderTab({})
     expect(await screen.findByText('6.1.0')).toBeVisible()
-    const links = new Map([['n4', nodeLink({ state: failed('ssh.unreachable', 'It does not answer.') })]])
+    const links = new Map([['n4', nodeLink({ state: failed('ssh.unreachable', 'It is not responding.') })]])
     view.rerender(<NodeMachine connectionId="c1" node={node4} links={{ links, error: null }} />)
     expect(screen.getByText('6.1.0')).toBeVisible()
     expect(screen.getByText(/before the connection failed/)).toBeVisible()
@@ -242,7 +250,7 @@ describe('a custom route', () => {
     const view = renderTab({})
     await press('Set custom route…')
     await press('Test and save')
-    expect(await screen.findByText('Enter the login.')).toBeVisible()
+    expect(await screen.findByText('Enter a user name.')).toBeVisible()
     expect(view.inputsOf('nodes.setLink')).toEqual([])
   })
   it('can be removed', async () => {

@@ -26,7 +26,7 @@ it('lists only the tasks that may still be running on a down node', async () => 
   const lost = task({ id: 'lost', name: 'db.1', nodeId: 'n4', phase: 'ended', state: 'running' })
   const ended = task({ id: 'over', name: 'web.1', nodeId: 'n4', phase: 'ended', state: 'shutdown' })
   renderPage({ snapshot: state, answers: { 'nodes.tasks': () => [lost, ended] } })
-  expect(await screen.findByText('May still run: its node is down')).toBeVisible()
+  expect(await screen.findByText('May still be running: its node is down')).toBeVisible()
   expect(screen.getByText('Unknown')).toBeVisible()
   expect(screen.queryByText('web.1')).toBeNull()
 })
@@ -49,7 +49,7 @@ it('warns about a task that started with an empty volume', async () => {
       tasksByNode: new Map([['n4', [here]]]),
     },
   })
-  expect(await screen.findByText('Began with an empty volume; the data is on node1')).toBeVisible()
+  expect(await screen.findByText('Started with an empty volume; the data is on node1')).toBeVisible()
 })
 
 it('offers to remove the entry of a node that left', async () => {
@@ -67,7 +67,7 @@ it('offers to remove the entry of a node that left', async () => {
   expect(await screen.findByText(left.text)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Remove node4' })).toBeEnabled()
   // Leaving the swarm stopped its containers.
-  expect(await screen.findByText('Nothing runs here now.')).toBeVisible()
+  expect(await screen.findByText('No tasks are currently running.')).toBeVisible()
 })
 
 it('shows an unknown node as not found, and returns to the list after a removal', async () => {

@@ -37,7 +37,7 @@ const bulkActions = (rows: readonly NodeRow[]) => <NodeBulkActions nodes={rows.m
 
 const glyphs: Readonly<Record<string, Status>> = {
   Down: 'bad',
-  'Out of reach': 'bad',
+  Disconnected: 'bad',
   Unreachable: 'bad',
   Draining: 'hold',
   Drained: 'hold',
@@ -92,7 +92,7 @@ export function NodesPage() {
           node,
           tasks,
           link,
-          strain: problem,
+          problem,
           running: tasks.filter((task) => task.phase === 'running').length,
         }
       }),

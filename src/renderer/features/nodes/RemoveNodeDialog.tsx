@@ -36,7 +36,7 @@ export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDi
       confirm={title}
       provisional={title}
       hasField={false}
-      afterError={forceSlots.afterRefusal}
+      afterError={forceSlots.afterError}
     >
       {({ preview, refusal }) => (
         <>

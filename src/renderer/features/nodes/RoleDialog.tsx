@@ -34,7 +34,7 @@ export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {
       provisional={title}
       hasField={false}
       onRecheck={() => setBaseAction(withoutFrom([baseAction])[0])}
-      afterError={forceSlots.afterRefusal}
+      afterError={forceSlots.afterError}
     >
       {({ refusal }) => forceSlots.inForm(refusal)}
     </ActionForm>

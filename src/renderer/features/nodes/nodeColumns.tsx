@@ -35,7 +35,7 @@ export interface NodeRow {
 
 export const nodeStatusOrder = [
   'Down',
-  'Out of reach',
+  'Disconnected',
   'Unreachable',
   'Draining',
   'Drained',

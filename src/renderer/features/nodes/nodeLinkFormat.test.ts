@@ -22,14 +22,14 @@ describe('a node connection', () => {
   })
   it('lists its attempts only if several routes were tried', () => {
     const attempts = [
-      { way: 'direct', address: 'root@a', code: 'ssh.unreachable', message: 'a does not answer.' },
-      { way: 'throughManager', address: 'root@a through root@m', code: 'timeout', message: 'No link.' },
+      { way: 'direct', address: 'root@a', code: 'ssh.unreachable', message: 'a is not responding.' },
+      { way: 'throughManager', address: 'root@a through root@m', code: 'timeout', message: 'Not connected.' },
     ]
     const link = (details: object) =>
       nodeLink({ state: failed(new AppError('ssh.unreachable', 'x', { details: { ...details } })) })
     expect(listRouteAttempts(link({ tried: attempts }))).toEqual([
-      { way: 'Direct', address: 'root@a', message: 'a does not answer.' },
-      { way: 'Through the manager', address: 'root@a through root@m', message: 'No link.' },
+      { way: 'Direct', address: 'root@a', message: 'a is not responding.' },
+      { way: 'Through the manager', address: 'root@a through root@m', message: 'Not connected.' },
     ])
     expect(listRouteAttempts(link({ tried: attempts.slice(0, 1) }))).toEqual([])
     expect(listRouteAttempts(link({ tried: 'nonsense' }))).toEqual([])

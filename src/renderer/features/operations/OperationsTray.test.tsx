@@ -9,12 +9,12 @@ import { OperationsTray } from './OperationsTray.tsx'
 const endedAt = new Date().toISOString()
 
 it('clicking a failed operation shows its error', async () => {
-  const error = new AppError('host.rootNeeded', 'ops may not become root.').toData()
+  const error = new AppError('host.rootNeeded', 'ops does not have root access.').toData()
   renderCluster(<OperationsTray />).emitOperation(
     operation({ title: 'Backing up node2', state: 'failed', endedAt, error, detail: error.message }),
   )
   await userEvent.click(await screen.findByRole('button', { name: /Backing up node2.*failed/ }))
-  expect(screen.getByRole('alert')).toHaveTextContent('ops may not become root.')
+  expect(screen.getByRole('alert')).toHaveTextContent('ops does not have root access.')
 })
 
 it('shows the URL of a finished deploy in the strip and in its log', async () => {

@@ -8,7 +8,7 @@ import { service } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { FirstSteps } from './FirstSteps.tsx'
 
-const Shown = () => <FirstSteps picture={useCluster()} />
+const Shown = () => <FirstSteps state={useCluster()} />
 
 it('creates the sample service and then links to its page', async () => {
   const page = renderCluster(<Shown />, {

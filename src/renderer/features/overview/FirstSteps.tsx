@@ -29,7 +29,7 @@ const createSample: ActionInput = {
 const isSample = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
 
 /** Shown until the cluster has a service other than the sample. */
-export function FirstSteps({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, synced } = state
   const [first] = services
   if (connection.stacks !== undefined) return null
@@ -57,20 +57,14 @@ export function FirstSteps({ picture: state }: { readonly picture: ClusterSnapsh
             <ActionButton action={createSample}>Create hello…</ActionButton>
           </Step>
         ) : (
-          <SampleStep service={first} picture={state} />
+          <SampleStep service={first} state={state} />
         )}
       </ul>
     </Panel>
   )
 }
 
-function SampleStep({
-  service,
-  picture: state,
-}: {
-  readonly service: Service
-  readonly picture: ClusterSnapshot
-}) {
+function SampleStep({ service, state }: { readonly service: Service; readonly state: ClusterSnapshot }) {
   const [port] = service.ports
   const at = port === undefined ? null : portAddress(port, state.nodes)
   const { status, word } = serviceStatus(service)

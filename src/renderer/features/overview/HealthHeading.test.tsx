@@ -26,7 +26,7 @@ it('lists five reasons and expands to show the rest', async () => {
   const reasons = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy'].map((name) =>
     reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
   )
-  renderPage(<NeedsAttention picture={state({ health: health({ overall: 'degraded', reasons }) })} />)
+  renderPage(<NeedsAttention state={state({ health: health({ overall: 'degraded', reasons }) })} />)
   expect(screen.getAllByRole('listitem')).toHaveLength(5)
   await userEvent.click(screen.getByRole('button', { name: 'Show 2 more' }))
   expect(screen.getAllByRole('listitem')).toHaveLength(7)
@@ -34,7 +34,7 @@ it('lists five reasons and expands to show the rest', async () => {
 
 it('shows the timestamp of stale data', () => {
   const asOf = '2026-01-31T10:00:00.000Z'
-  renderPage(<HealthHeading picture={state({ live: false, asOf, health: health({ reasons: [] }) })} />)
+  renderPage(<HealthHeading state={state({ live: false, asOf, health: health({ reasons: [] }) })} />)
   expect(screen.getByRole('heading').textContent).toMatch(/^As of /)
 })
 
@@ -42,7 +42,7 @@ it('shows worse health immediately and holds it for five seconds', () => {
   vi.useFakeTimers()
   try {
     const heading = (overrides: Parameters<typeof health>[0]) => (
-      <HealthHeading picture={state({ health: health(overrides) })} />
+      <HealthHeading state={state({ health: health(overrides) })} />
     )
     const isHealthy = () => !screen.getByRole('heading').textContent.includes('degraded')
     const page = renderPage(heading({}))

@@ -8,7 +8,7 @@ import { healthSentence, reasonAddress, type SentencePart } from './healthSenten
 import classes from './Overview.module.css'
 import { useHeldHealth } from './useHeldHealth.ts'
 
-export function HealthHeading({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, live, asOf } = state
   const health = useHeldHealth(state.health)
   if (health === null) return <h1 className={classes.sentence}>{connection.name}</h1>

@@ -20,7 +20,7 @@ const MAX_ROWS = 5
 
 const idOf = ({ kind, link, subject }: HealthReason): string => `${kind} ${link?.id ?? subject ?? ''}`
 
-export function NeedsAttention({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function NeedsAttention({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, health } = state
   const reasons = health?.reasons ?? []
   const { items: all, handlers } = useStableList([...reasons, ...(health?.ongoing ?? [])], idOf)
@@ -40,7 +40,7 @@ export function NeedsAttention({ picture: state }: { readonly picture: ClusterSn
       {all.length > 0 && (
         <ul className={classes.list} {...handlers}>
           {(isExpanded ? all : all.slice(0, MAX_ROWS)).map((finding) => (
-            <Item key={idOf(finding)} finding={finding} picture={state} />
+            <Item key={idOf(finding)} finding={finding} state={state} />
           ))}
         </ul>
       )}
@@ -57,10 +57,10 @@ export function NeedsAttention({ picture: state }: { readonly picture: ClusterSn
 
 interface ItemProps {
   readonly finding: HealthReason
-  readonly picture: ClusterSnapshot
+  readonly state: ClusterSnapshot
 }
 
-function Item({ finding, picture: state }: ItemProps) {
+function Item({ finding, state }: ItemProps) {
   const { text, because, remedy, action, link } = finding
   const tone = toneOf(finding)
   const service = link?.kind === 'service' ? state.servicesById.get(link.id) : undefined

@@ -18,7 +18,7 @@ import classes from './Overview.module.css'
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18
 
-export function NodeMap({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function NodeMap({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, nodes, tasksByNode, servicesById, health } = state
   const { tiles, hidden, hiddenUnhealthy } = useMemo(
     () => nodeTiles({ nodes, tasksByNode }, nodes.length > MAX_TILES ? TRUNCATED_TILES : MAX_TILES),

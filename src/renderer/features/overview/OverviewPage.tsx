@@ -18,16 +18,16 @@ export function OverviewPage() {
   const history = useEvents(state.connection.id, MAX_EVENTS)
   return (
     <div className={classes.page}>
-      <HealthHeading key={state.connection.id} picture={state} />
-      <FirstSteps picture={state} />
+      <HealthHeading key={state.connection.id} state={state} />
+      <FirstSteps state={state} />
       <div className={classes.columns}>
-        <NeedsAttention picture={state} />
-        <RecentFailures picture={state} events={history.events} />
+        <NeedsAttention state={state} />
+        <RecentFailures state={state} events={history.events} />
       </div>
-      <NodeMap picture={state} />
+      <NodeMap state={state} />
       <div className={classes.columns}>
         <LatestEvents connectionId={state.connection.id} history={history} />
-        {state.connection.stacks === undefined && <SinglePointsOfFailure picture={state} />}
+        {state.connection.stacks === undefined && <SinglePointsOfFailure state={state} />}
       </div>
     </div>
   )

@@ -19,12 +19,12 @@ const MINUTE_MS = 60_000
 const HEALTHY_STATES: ReadonlySet<ServiceHealth> = new Set(['running', 'complete', 'stopped'])
 
 export interface RecentFailuresProps {
-  readonly picture: ClusterSnapshot
+  readonly state: ClusterSnapshot
   /** Newest first; null while loading. */
   readonly events: readonly SwarmEvent[] | null
 }
 
-export function RecentFailures({ picture: state, events }: RecentFailuresProps) {
+export function RecentFailures({ state, events }: RecentFailuresProps) {
   const { connection, servicesById, nodesById } = state
   const now = useNowSelector((at) => at - (at % MINUTE_MS))
   const isHealthy = ({ type, actorId }: SwarmEvent): boolean => {

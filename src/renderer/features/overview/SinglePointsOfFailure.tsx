@@ -19,7 +19,7 @@ import classes from './Overview.module.css'
 
 const MAX_ROWS = 5
 
-export function SinglePointsOfFailure({ picture: state }: { readonly picture: ClusterSnapshot }) {
+export function SinglePointsOfFailure({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services } = state
   const points = useQuery(singlePointsQuery(useClient(), connection.id, services.length))
   const [all, setAll] = useState(false)

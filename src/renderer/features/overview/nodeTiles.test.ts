@@ -22,9 +22,9 @@ test('sorts managers first, then by name in natural order', () => {
 
 test('if the map is truncated, down nodes come before healthy nodes', () => {
   expect(names({ nodes }, 2)).toEqual(['node12', 'node11'])
-  expect(nodeTiles(objects({ nodes }), 2)).toMatchObject({ left: 2, leftUnwell: 0 })
+  expect(nodeTiles(objects({ nodes }), 2)).toMatchObject({ hidden: 2, hiddenUnhealthy: 0 })
   const down = nodes.map((each) => ({ ...each, state: 'down' as const }))
-  expect(nodeTiles(objects({ nodes: down }), 2)).toMatchObject({ left: 2, leftUnwell: 2 })
+  expect(nodeTiles(objects({ nodes: down }), 2)).toMatchObject({ hidden: 2, hiddenUnhealthy: 2 })
 })
 
 test('omits finished tasks', () => {

@@ -25,6 +25,6 @@ export function recentFailures(
     if (event.tone !== 'bad' || age > DAY_MS || seen.has(event.actorId)) return []
     seen.add(event.actorId)
     const isResolved = isHealthy(event)
-    return isResolved && age > HOUR_MS ? [] : [{ event, isSolved: isResolved }]
+    return isResolved && age > HOUR_MS ? [] : [{ event, isResolved }]
   })
 }

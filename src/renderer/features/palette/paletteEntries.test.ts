@@ -60,7 +60,7 @@ describe('the palette', () => {
     const [first] = find('sca shop')
     expect(first).toMatchObject({
       label: 'Scale shop_api…',
-      deed: { kind: 'act', connectionId: 'lab', action: { kind: 'service.scale', replicas: 2, from: 2 } },
+      effect: { kind: 'act', connectionId: 'lab', action: { kind: 'service.scale', replicas: 2, from: 2 } },
     })
     expect(labels('drain node')[0]).toBe('Drain node7… @lab')
   })
@@ -103,7 +103,7 @@ describe('the palette', () => {
     ])
     expect(find('leave')[0]).toMatchObject({
       label: 'Leave the swarm…',
-      deed: { connectionId: 'lab', action: { kind: 'swarm.leave', force: true } },
+      effect: { connectionId: 'lab', action: { kind: 'swarm.leave', force: true } },
     })
     expect(find('back up').map(({ effect }) => effect)).toContainEqual({ kind: 'open', to: '/c/lab/cluster' })
   })
@@ -132,7 +132,7 @@ describe('the palette', () => {
   test('accepts a replica count', () => {
     expect(find('scale api to 5')[0]).toMatchObject({
       label: 'Scale api…',
-      deed: { action: { kind: 'service.scale', service: 'api', replicas: 5, from: 2 } },
+      effect: { action: { kind: 'service.scale', service: 'api', replicas: 5, from: 2 } },
     })
   })
 

@@ -372,7 +372,7 @@ function addActionEntries(state: PaletteClusterState, words: readonly string[], 
       label,
       note,
       status: null,
-      deed: effect,
+      effect,
     }
     addEntry(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isMatch ? 0 : 2))
   }

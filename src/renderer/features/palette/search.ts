@@ -33,9 +33,7 @@ export function findMatches<T extends Searchable>(
     const bucket = found[distanceOf(words, query, item) ?? TYPO_DISTANCE]
     if (bucket !== undefined && bucket.length < MAX_RESULTS && isEligible(item)) bucket.push(item)
   }
-  return found
-    .flatMap((bucket, distance) => bucket.map((item) => ({ thing: item, distance })))
-    .slice(0, MAX_RESULTS)
+  return found.flatMap((bucket, distance) => bucket.map((item) => ({ item, distance }))).slice(0, MAX_RESULTS)
 }
 
 /** A fallback that tolerates typos, so that `shp api` finds `shop_api`. */

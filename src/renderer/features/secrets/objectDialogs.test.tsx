@@ -42,7 +42,7 @@ const versions = (...all: readonly SwarmObject[]) => {
   return <ObjectVersions connectionId="c1" row={{ object, versions: all }} />
 }
 const responses: FakeHandlers = {
-  'actions.preview': () => preview({ title: 'Move every service to db_v2?', confirm: 'Go on' }),
+  'actions.preview': () => preview({ title: 'Move every service to db_v2?', confirm: 'Continue' }),
   'actions.run': () => operation(),
 }
 
@@ -52,7 +52,7 @@ describe('versions', () => {
     expect(screen.getByText('Services use 2 different versions.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Move every service to db_v2…' }))
-    await userEvent.click(await screen.findByRole('button', { name: 'Go on' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Continue' }))
     await waitFor(() =>
       expect(view.inputsOf('actions.run')).toEqual([
         {
@@ -90,7 +90,7 @@ describe('a new secret', () => {
     const { drawn: view, dialog } = await open()
     await userEvent.click(dialog.getByRole('radio', { name: 'Plugin' }))
     await userEvent.type(dialog.getByRole('textbox', { name: 'Secret driver' }), 'vault:latest')
-    await userEvent.click(await dialog.findByRole('button', { name: 'Go on' }))
+    await userEvent.click(await dialog.findByRole('button', { name: 'Continue' }))
     await waitFor(() =>
       expect(view.inputsOf('actions.run')).toMatchObject([
         {
@@ -103,7 +103,7 @@ describe('a new secret', () => {
   it('does not leave its value in the page’s cache', async () => {
     const { drawn: view, dialog } = await open()
     await userEvent.type(dialog.getByRole('textbox', { name: 'Value' }), 'correct-horse')
-    await userEvent.click(await dialog.findByRole('button', { name: 'Go on' }))
+    await userEvent.click(await dialog.findByRole('button', { name: 'Continue' }))
     await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(1))
     expect(view.dumpCache()).not.toContain('correct-horse')
   })

@@ -68,7 +68,7 @@ function settingOf(spec: unknown, field: SingleField): readonly Setting[] {
   const formatted =
     row.kind === 'choice'
       ? (row.choices[textOf(value)] ?? textOf(value))
-      : settingKinds[row.kind].shown(value)
+      : settingKinds[row.kind].format(value)
   return [
     {
       label: row.label,

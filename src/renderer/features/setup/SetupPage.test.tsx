@@ -72,6 +72,6 @@ it('requires saving the unlock key before continuing if autolock is on', async (
 it('marks the page as out of date if the setup is deleted', async () => {
   const page = renderSetup(checkedSetup(3), 'check')
   await heading(/./)
-  page.failStream(new AppError('setup.notFound', 'There is no such set-up.'))
-  expect(await screen.findByText(/This page is out of date: There is no such set-up/)).toBeVisible()
+  page.failStream(new AppError('setup.notFound', 'There is no such setup.'))
+  expect(await screen.findByText(/This page is out of date: There is no such setup/)).toBeVisible()
 })

@@ -111,21 +111,21 @@ describe('ssh command lines', () => {
   ])('%s', (text, expected) => expect(only(text)).toEqual(host(expected)))
 
   it('explains what is wrong with an invalid command', () => {
-    expect(reason('ssh -p 2222')).toBe('This ssh command names no machine.')
-    expect(reason('ssh -p')).toBe('-p has no value.')
-    expect(reason('ssh fra-1 -p')).toBe('-p has no value.')
-    expect(reason('ssh -i "open fra-1')).toBe('A " is opened and not closed.')
-    expect(reason('ssh -J a@b@/ fra-1')).toContain('The jump host cannot be read')
+    expect(reason('ssh -p 2222')).toBe('This ssh command does not specify a host.')
+    expect(reason('ssh -p')).toBe('-p requires a value.')
+    expect(reason('ssh fra-1 -p')).toBe('-p requires a value.')
+    expect(reason('ssh -i "open fra-1')).toBe('The closing quote (") is missing.')
+    expect(reason('ssh -J a@b@/ fra-1')).toContain('Invalid jump host')
   })
 })
 
 describe('invalid input', () => {
   it.each([
-    ['fra-1:70000', 'A port is between 1 and 65535.'],
+    ['fra-1:70000', 'The port must be between 1 and 65535.'],
     ['fra-1:', 'Enter a port number.'],
-    ['@fra-1', 'Enter the login.'],
+    ['@fra-1', 'Enter a user name.'],
     ['de ploy@fra-1', 'Enter one server per line, or separate them with commas.'],
-    ['fra_1/etc', 'A host name holds letters, digits, dots and hyphens only; no path.'],
+    ['fra_1/etc', 'Use only letters, digits, dots and hyphens in the host name. Do not include a path.'],
     ['10.0.0.1 fra-1', 'Enter one server per line, or separate them with commas.'],
   ])('%s', (text, expected) => expect(reason(text)).toBe(expected))
 

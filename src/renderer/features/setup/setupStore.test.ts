@@ -56,7 +56,7 @@ describe('a change', () => {
     expect(page.name()).toBe('ams')
     expect(page.store.get().saving).toBe('saving')
     await page.store.waitForSave()
-    expect(page.store.get()).toMatchObject({ saving: 'saved', refused: null })
+    expect(page.store.get()).toMatchObject({ saving: 'saved', saveError: null })
     expect(page.asked).toEqual([{ name: 'ams' }])
     page.close()
   })
@@ -91,11 +91,11 @@ describe('a change', () => {
   it('stays visible after a failed save and is resent with the next change', async () => {
     const page = createFixture()
     await waitForLoad(page)
-    page.state.refuse = new AppError('setup.running', 'The run is under way.')
+    page.state.refuse = new AppError('setup.running', 'The setup is running.')
     page.store.change({ name: 'ams' })
-    await expect(page.store.waitForSave()).rejects.toThrow('The run is under way.')
+    await expect(page.store.waitForSave()).rejects.toThrow('The setup is running.')
     expect(page.name()).toBe('ams')
-    expect(page.store.get()).toMatchObject({ saving: 'refused', refused: { code: 'setup.running' } })
+    expect(page.store.get()).toMatchObject({ saving: 'refused', saveError: { code: 'setup.running' } })
     page.state.refuse = null
     page.store.change({ accepted: ['m1/disk'] })
     await page.store.waitForSave()
@@ -107,9 +107,9 @@ describe('a change', () => {
   it('is saved after reconnecting if it was made while disconnected', async () => {
     const page = createFixture()
     await waitForLoad(page)
-    page.state.refuse = new AppError('rpc.disconnected', 'The link to the program is gone.')
+    page.state.refuse = new AppError('rpc.disconnected', 'The connection to Swarmdeck was lost.')
     page.store.change({ name: 'ams' })
-    await expect(page.store.waitForSave()).rejects.toThrow('gone')
+    await expect(page.store.waitForSave()).rejects.toThrow('was lost')
     page.state.refuse = null
     page.wire.set({ state: 'connecting' })
     page.wire.set({ state: 'open' })

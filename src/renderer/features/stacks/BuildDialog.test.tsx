@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { BuildDialog } from './BuildDialog.tsx'
 
-const control = { setTitle: () => {}, close: () => {}, hold: () => {} }
+const control = { setTitle: () => {}, close: () => {}, setLocked: () => {} }
 
 it('sends the inline Dockerfile from the Compose file along with the folder', async () => {
   const requests: unknown[] = []

@@ -57,7 +57,7 @@ function show(answers: FakeHandlers = {}, readOnly = false) {
     snapshot: {
       connection: saved,
       synced: false,
-      problem: new AppError('swarm.none', 'This engine is in no swarm.').toData(),
+      problem: new AppError('swarm.none', 'This server is not in a swarm.').toData(),
     },
   })
 }
@@ -82,7 +82,7 @@ describe('projects', () => {
         Promise.reject(new AppError('standalone.noCompose', 'There is no Compose on root@h.')),
     })
     expect(await screen.findByText('There is no Compose on root@h.')).toBeVisible()
-    expect(screen.getByText(/Install Compose on that machine/)).toBeVisible()
+    expect(screen.getByText(/Install Compose on the host/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Start a project…' })).toHaveAccessibleDescription(
       'Compose is not installed on this host',
     )
@@ -125,7 +125,7 @@ describe('starting a project', () => {
     const next = await screen.findByRole('button', { name: 'Preview' })
     expect(next).toBeDisabled()
     await userEvent.type(screen.getByLabelText('Project name'), 'a b')
-    expect(screen.getByText(/holds letters, digits/)).toBeVisible()
+    expect(screen.getByText(/Use only letters, digits/)).toBeVisible()
     await userEvent.clear(screen.getByLabelText('Project name'))
     await userEvent.type(screen.getByLabelText('Project name'), 'new')
     await userEvent.click(screen.getByLabelText('compose.yaml'))

@@ -21,7 +21,7 @@ const data: Volume = {
   failures: [],
 }
 
-const control = { setTitle: () => {}, close: () => {}, hold: () => {} }
+const control = { setTitle: () => {}, close: () => {}, setLocked: () => {} }
 const nfs = (path: string, version: '3' | '4.2') => share.parse({ kind: 'nfs', server: 'nas', path, version })
 const on = (hostname: string): NodeVolume => ({
   nodeId: hostname,

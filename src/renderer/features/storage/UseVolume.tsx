@@ -63,7 +63,7 @@ export function UseVolume({
     options: options ?? {},
     profile,
     password,
-    missing:
+    disabledReason:
       options === null
         ? 'Enter the share’s details first'
         : form.isValid

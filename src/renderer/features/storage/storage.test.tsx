@@ -67,14 +67,14 @@ const line = (overrides: Partial<ShareTestLine> = {}): ShareTestLine => ({
 describe('the volume list', () => {
   it('lists unreachable nodes with a link to fix them', async () => {
     renderCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading()] } })
-    const note = await screen.findByText(/1 of 2 nodes could not be asked/)
+    const note = await screen.findByText(/1 of 2 nodes could not be queried/)
     expect(note).toBeVisible()
     expect(screen.getByText('The key of 10.0.0.13 is not known.', { exact: false })).toBeVisible()
-    expect(screen.getByRole('link', { name: 'Mend the link' })).toHaveAttribute(
+    expect(screen.getByRole('link', { name: 'Fix the connection' })).toHaveAttribute(
       'href',
       '/c/c1/nodes/n3?tab=machine',
     )
-    expect(screen.getByRole('button', { name: 'Read again' })).toBeVisible()
+    expect(screen.getByRole('button', { name: 'Refresh' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
 
@@ -84,7 +84,7 @@ describe('the volume list', () => {
       answers: {
         'volumes.read': () => {
           requestCount += 1
-          throw new AppError('swarm.noQuorum', 'Nobody leads this swarm.')
+          throw new AppError('swarm.noQuorum', 'The swarm has no leader.')
         },
       },
     })

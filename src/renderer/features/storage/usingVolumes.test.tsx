@@ -65,7 +65,7 @@ it('previews adding and removing a service’s mount', async () => {
     }),
   )
   await userEvent.click(dialog.getByRole('button', { name: 'Cancel' }))
-  await userEvent.click(screen.getByRole('button', { name: 'Take /www out' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Unmount /www' }))
   await waitFor(() =>
     expect(view.inputsOf('actions.preview').at(-1)).toMatchObject({
       action: { kind: 'volume.unmount', service: 'shop_web', target: '/www' },

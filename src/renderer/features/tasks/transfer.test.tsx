@@ -40,7 +40,7 @@ it('sends several chunks at once and reports the acknowledged bytes', async () =
 
 it('stops at the first failure and cancels the upload', async () => {
   const { heard: received, client } = createFakeBackend(async (count) => {
-    if (count === 3) throw new AppError('link.lost', 'The link broke.')
+    if (count === 3) throw new AppError('link.lost', 'The connection was lost.')
   })
   const sending = sendFiles(client, asked, [{ name: 'big', file }], signal, () => {})
   await expect(sending).rejects.toMatchObject({ code: 'link.lost' })

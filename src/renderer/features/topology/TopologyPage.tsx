@@ -115,7 +115,7 @@ function MapView({ topology, facets, end }: ViewProps) {
   const selected = useMemo(() => parseItemKey(selectedKey), [selectedKey])
   const filter: Filter = useMemo(
     () => ({
-      words: state.filter.trim(),
+      query: state.filter.trim(),
       stacks: (state.facets['stack'] ?? []).map((stack) => (stack === noStack ? '' : stack)),
       labels: state.facets['label'] ?? [],
       problems: state.facets['state'] !== undefined,

@@ -170,7 +170,7 @@ function stackBoxes(
           return row
         })
       : []
-    const box = { stack, y: top, height: y - top, head: header, isOpen, services: rows }
+    const box = { stack, y: top, height: y - top, header, isOpen, services: rows }
     y += spacing
     return box
   })
@@ -197,7 +197,7 @@ function nodeGroups(
       style: 'cards',
       groups: nodes.map(({ id, name }, index) => {
         const y = HEADER_HEIGHT_PX + index * (height + 8)
-        return { zone: '', y, height, head: null, nodes: [row(id, name, y, height)] }
+        return { zone: '', y, height, header: null, nodes: [row(id, name, y, height)] }
       }),
     }
   }
@@ -225,7 +225,7 @@ function nodeGroups(
               y += height
               return result
             })
-      const group = { zone, y: top, height: y - top, head: header, nodes: rows }
+      const group = { zone, y: top, height: y - top, header, nodes: rows }
       y += spacing
       return group
     })

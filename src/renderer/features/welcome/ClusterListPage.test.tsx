@@ -34,7 +34,7 @@ const lost: Partial<ConnectionSummary> = {
     nextTryAt: at,
     error: {
       code: 'ssh.unreachable',
-      message: 'Nobody answers.',
+      message: 'The host is not responding.',
       hint: 'Check the address.',
       retryable: true,
     },

@@ -25,6 +25,6 @@ export function groupDiscoveredHosts(
   }
   return titles.flatMap(([source, title]) => {
     const found = hosts.filter((host) => host.source === source && matches(host))
-    return found.length === 0 ? [] : [{ source, title, places: found }]
+    return found.length === 0 ? [] : [{ source, title, hosts: found }]
   })
 }

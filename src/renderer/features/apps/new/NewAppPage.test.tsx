@@ -118,7 +118,7 @@ it("asks for a private repository's credentials, then reads it", async () => {
   const page = renderPage({
     'apps.look': () => {
       if (isKnown) return found
-      throw new AppError('git.loginNeeded', 'The repository is private, or is not there.', { field: 'url' })
+      throw new AppError('git.loginNeeded', 'The repository is private or does not exist.', { field: 'url' })
     },
     'apps.saveLogin': () => {
       isKnown = true

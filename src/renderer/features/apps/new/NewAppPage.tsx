@@ -68,7 +68,7 @@ export function NewAppPage() {
   const repository = useRepository(source)
   const { found, refs } = repository
   const hasCommits = refs === undefined || refs.branches.length > 0
-  const { plan, isPlanned, trouble: planError } = usePlan(found, edits)
+  const { plan, isPlanned, planError } = usePlan(found, edits)
   const saving = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
   const saveDockerfile = saving?.disabledReason === null && edits.saveDockerfile === true
   // An earlier attempt already committed the Dockerfile.
@@ -252,7 +252,7 @@ function usePlan(found: RepositoryInspection | null, edits: Edits) {
   return {
     plan: (hasOverrides ? planned.data : undefined) ?? found?.plan ?? null,
     isPlanned: !hasOverrides || (planned.isSuccess && !planned.isPlaceholderData),
-    trouble: hasOverrides && planned.error !== null ? errorData(planned.error) : null,
+    planError: hasOverrides && planned.error !== null ? errorData(planned.error) : null,
   }
 }
 

@@ -51,20 +51,20 @@ function NewPreviewDialog({
           // Branch names cannot contain spaces, so this cannot collide with one.
           value: `pull ${number}`,
           label: `#${number} ${title} (${by}${isFork ? ', from a fork' : ''})`,
-          wish: { ...action, pullRequest: number, ...(isFork && { commit }) },
+          input: { ...action, pullRequest: number, ...(isFork && { commit }) },
         })),
       },
       {
         group: 'Branches',
-        items: branches.map((branch) => ({ value: branch, label: branch, wish: { ...action, branch } })),
+        items: branches.map((branch) => ({ value: branch, label: branch, input: { ...action, branch } })),
       },
     ]
   }, [offers.data, app.name])
   const actions = useMemo<readonly [ActionInput]>(
     () => [
       groups
-        .flatMap<{ value: string; wish: ActionInput }>(({ items }) => items)
-        .find(({ value }) => value === chosen)?.wish ?? placeholderAction,
+        .flatMap<{ value: string; input: ActionInput }>(({ items }) => items)
+        .find(({ value }) => value === chosen)?.input ?? placeholderAction,
     ],
     [groups, chosen],
   )

@@ -33,8 +33,8 @@ const answers = {
   'swarm.knownManagers': () =>
     [1, 2].map((number) => ({ nodeId: `n${number}`, name: `node${number}`, address: `10.20.0.1${number}` })),
 }
-const BeforeFirstLoad = () => <ClusterPlaceholder picture={useCluster()} />
-const AfterDisconnect = () => <ConnectionBanner picture={useCluster()} />
+const BeforeFirstLoad = () => <ClusterPlaceholder state={useCluster()} />
+const AfterDisconnect = () => <ConnectionBanner state={useCluster()} />
 
 it('lists the other managers if the first connection attempt fails', async () => {
   renderCluster(<BeforeFirstLoad />, {
@@ -51,7 +51,7 @@ it('offers the other managers in the banner after repeated reconnect failures', 
     answers,
     snapshot: { connection: saved, link: reconnecting(1), live: false },
   })
-  await screen.findByText('The link is being restored.')
+  await screen.findByText('Reconnecting.')
   expect(view.inputsOf('swarm.knownManagers')).toEqual([])
   view.setSnapshot({ link: reconnecting(3) })
   await userEvent.click(await screen.findByRole('button', { name: 'Other managers' }))

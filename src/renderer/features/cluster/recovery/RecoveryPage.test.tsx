@@ -35,7 +35,10 @@ it('lists the nodes that must rejoin after a forced new cluster, and offers to a
 })
 
 it('shows a manager with unknown status as unreachable only if quorum is lost', async () => {
-  const managers = [manager(), manager({ nodeId: 'n2', name: 'node2', state: 'unknown', detail: 'No link.' })]
+  const managers = [
+    manager(),
+    manager({ nodeId: 'n2', name: 'node2', state: 'unknown', detail: 'Not connected.' }),
+  ]
   const renderPage = (quorum: boolean) =>
     renderCluster(<RecoveryPage />, {
       answers: { 'swarm.recovery': () => recovery({ quorum, managers, steps: [] }) },

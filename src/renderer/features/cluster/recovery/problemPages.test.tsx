@@ -30,12 +30,12 @@ const answers: FakeHandlers = {
   'actions.preview': ({ action }: { action: { kind: string } }) =>
     action.kind === 'swarm.init'
       ? preview({ title: 'Create a swarm?', confirm: 'Create swarm' })
-      : preview({ title: 'Go on?', confirm: 'Go on' }),
+      : preview({ title: 'Continue?', confirm: 'Continue' }),
   'actions.run': () => operation({ action: { kind: 'swarm.leave', force: false }, state: 'converged' }),
 }
 
 function show(code: ErrorCode, extra: FakeHandlers = {}, overrides: Parameters<typeof connection>[0] = {}) {
-  const problem = new AppError(code, 'The engine says so.').toData()
+  const problem = new AppError(code, 'Docker reported an error.').toData()
   const saved = connection({ endpoint: sshEndpoint('10.20.0.11'), ...overrides })
   let refreshCount = 0
   const view = renderCluster(
@@ -100,7 +100,7 @@ describe('a server that is not in a swarm', () => {
     // Paste instead of typing. On a slow test runner, a valid prefix would trigger a preview.
     await userEvent.click(field)
     await userEvent.paste('http://x')
-    expect(await screen.findByText(/An address holds no spaces or slashes/)).toBeVisible()
+    expect(await screen.findByText(/Enter an address without spaces or slashes/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Create swarm' })).toBeDisabled()
     expect(view.inputsOf('actions.preview')).toEqual([])
   })
@@ -126,7 +126,7 @@ describe('a server that is not in a swarm', () => {
     await screen.findByText('Something follows.')
     expect(view.dumpCache()).toContain('SWMTKN-1-…')
     expect(view.dumpCache()).not.toContain('x7q2secret')
-    await confirm('Go on')
+    await confirm('Continue')
     await waitFor(() =>
       expect(runInputs(view)).toMatchObject([
         { action: { kind: 'swarm.join', joinToken: token, remoteAddrs: ['10.20.0.12:2377'] } },
@@ -138,7 +138,7 @@ describe('a server that is not in a swarm', () => {
     show('swarm.none')
     await press('Join a swarm…')
     await userEvent.type(await screen.findByLabelText(/Join token/), 'abc')
-    expect(await screen.findByText(/A join token reads SWMTKN-1-…/)).toBeVisible()
+    expect(await screen.findByText(/A join token starts with SWMTKN-1-/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
 
@@ -173,7 +173,7 @@ describe('a worker', () => {
       name: '',
       address: '10.20.0.12:2377',
       state: 'unreachable',
-      detail: 'No answer.',
+      detail: 'No response.',
     }),
   ]
 
@@ -184,7 +184,7 @@ describe('a worker', () => {
       { name: 'w1' },
     )
     expect(screen.getByRole('heading', { level: 1, name: 'w1 is a worker, not a manager' })).toBeVisible()
-    expect(await screen.findByText('No answer.')).toBeVisible()
+    expect(await screen.findByText('No response.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await press('Connect to 10.20.0.12:2377…')
     const form = within(await screen.findByRole('dialog'))
@@ -195,7 +195,7 @@ describe('a worker', () => {
   it('leaves without force', async () => {
     const view = show('swarm.notManager', { 'swarm.recovery': () => recovery({ managers }) })
     await press('Leave swarm…')
-    await confirm('Go on')
+    await confirm('Continue')
     await waitFor(() =>
       expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]),
     )
@@ -237,23 +237,23 @@ describe('a locked manager', () => {
   it('reports an incorrect key and keeps the input', async () => {
     show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
-      'actions.run': () => Promise.reject(new AppError('swarm.unlockKeyWrong', 'This key does not fit.')),
+      'actions.run': () => Promise.reject(new AppError('swarm.unlockKeyWrong', 'The key is incorrect.')),
     })
     await userEvent.click(await screen.findByLabelText('Unlock key'))
     await userEvent.paste(key)
     await press('Unlock swarm')
-    expect(await screen.findByText('This key does not fit.')).toBeVisible()
+    expect(await screen.findByText('The key is incorrect.')).toBeVisible()
     expect(screen.getByLabelText('Unlock key')).toHaveValue(key)
   })
 
   it('requires and sends the typed name to leave, since it may be the last manager', async () => {
     const view = show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
-      'actions.preview': () => preview({ title: 'Go on?', confirm: 'Go on', typedName: 'prod' }),
+      'actions.preview': () => preview({ title: 'Continue?', confirm: 'Continue', typedName: 'prod' }),
     })
     await press('Leave swarm…')
     await userEvent.type(await screen.findByRole('textbox', { name: 'Type prod to confirm' }), 'prod')
-    await confirm('Go on')
+    await confirm('Continue')
     await waitFor(() =>
       expect(runInputs(view)).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.leave', force: true, typedName: 'prod' } },
@@ -345,7 +345,7 @@ describe('a lost quorum', () => {
       'swarm.recovery': () => recovery({ managers: [manager(), manager(broken)] }),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Restart Docker…' }))
-    await confirm('Go on')
+    await confirm('Continue')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2', restart: true }
     await waitFor(() => expect(runInputs(view)).toEqual([{ connectionId: 'c1', action }]))
   })
@@ -364,7 +364,7 @@ describe('a lost quorum', () => {
 
   it('shows an error if the managers cannot be checked', async () => {
     show('swarm.noQuorum', {
-      'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No answer.')),
+      'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No response.')),
     })
     expect(await screen.findByText('The managers could not be checked.')).toBeVisible()
     expect(screen.getByRole('button', { name: 'Retry' })).toBeVisible()
@@ -374,7 +374,7 @@ describe('a lost quorum', () => {
 it('shows the error and offers a restore for a manager that dropped out of its swarm', async () => {
   const view = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
   expect(screen.getByRole('heading', { level: 1, name: 'prod cannot be shown' })).toBeVisible()
-  expect(screen.getByRole('alert')).toHaveTextContent('The engine says so.')
+  expect(screen.getByRole('alert')).toHaveTextContent('Docker reported an error.')
   expect(await screen.findByRole('button', { name: 'Restore a backup…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
   await press('Check again')
@@ -384,6 +384,6 @@ it('shows the error and offers a restore for a manager that dropped out of its s
 it('shows any other error with a retry button', async () => {
   const view = show('timeout', {}, { name: 'prod' })
   expect(screen.getByText('prod cannot be shown.')).toBeVisible()
-  await press('Read again')
+  await press('Retry')
   expect(view.looked()).toBe(1)
 })

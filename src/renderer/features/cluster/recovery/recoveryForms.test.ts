@@ -60,14 +60,14 @@ describe('creating a swarm', () => {
 
   it.each([
     [{ advertiseAddr: '' }, 'advertiseAddr', 'Enter an address.'],
-    [{ advertiseAddr: 'http://x' }, 'advertiseAddr', /holds no spaces or slashes/],
+    [{ advertiseAddr: 'http://x' }, 'advertiseAddr', /without spaces or slashes/],
     [{ dataPathPort: '80' }, 'dataPathPort', /between 1024 and 49151/],
     [
       { pools: '10.0.0.0' },
       'defaultAddrPool',
       '10.0.0.0 is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.',
     ],
-    [{ subnetSize: '99' }, 'subnetSize', 'At most 32.'],
+    [{ subnetSize: '99' }, 'subnetSize', 'Must be at most 32.'],
   ])('rejects %o with a field error', (overrides, field, reason) => {
     const result = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...overrides })
     expect(result.errors?.[field]).toEqual(
@@ -98,7 +98,11 @@ describe('joining a swarm', () => {
   it.each([
     [{ managers: '' }, 'remoteAddrs', 'Enter the address of a manager.'],
     [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is masked. Paste the full token.'],
-    [{ joinToken: 'SWMTKN-1-abc' }, 'joinToken', 'A join token reads SWMTKN-1-… with two parts after it.'],
+    [
+      { joinToken: 'SWMTKN-1-abc' },
+      'joinToken',
+      'A join token starts with SWMTKN-1- followed by two more parts.',
+    ],
   ])('rejects %o with a field error', (overrides, field, reason) => {
     const result = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...overrides })
     expect(result.errors?.[field]).toBe(reason)

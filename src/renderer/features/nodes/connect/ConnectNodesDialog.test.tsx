@@ -78,7 +78,7 @@ it('submits host keys and a shared login for the rejected nodes together', async
   expect(await accessibilityFindings()).toEqual([])
   // node2 is skipped until its key is verified. The empty field is flagged, and nothing is sent.
   await connect()
-  expect(await screen.findByText('Enter the login.')).toBeVisible()
+  expect(await screen.findByText('Enter a user name.')).toBeVisible()
   expect(view.inputsOf('nodes.setLogin')).toEqual([])
 
   const shared = within(screen.getByRole('group', { name: 'Login for node3 and node4' }))

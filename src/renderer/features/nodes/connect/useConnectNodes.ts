@@ -81,7 +81,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
       return toConnectRow(link, node, loginErrors.get(link.nodeId), chosen.get(link.nodeId))
     })
   const comparison = useKeyComparison(
-    rows.flatMap(({ key, link }) => (key === null ? [] : [{ key, of: link.hostname }])),
+    rows.flatMap(({ key, link }) => (key === null ? [] : [{ key, label: link.hostname }])),
   )
   const trusted = new Set(comparison.trusted.map(({ key }) => key.fingerprint))
   const ready = rows.filter(

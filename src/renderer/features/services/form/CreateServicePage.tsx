@@ -100,7 +100,10 @@ export function CreateServicePage() {
     (errors) => focusFirstError(form, errors),
   )
   const invalidPaths = Object.keys(form.errors).join(' ')
-  const frame = useMemo(() => ({ ...newServicePageState, wrong: invalidPaths.split(' ') }), [invalidPaths])
+  const frame = useMemo(
+    () => ({ ...newServicePageState, invalidPaths: invalidPaths.split(' ') }),
+    [invalidPaths],
+  )
 
   return (
     <form className={classes.page} data-fill onSubmit={submit} noValidate aria-label="New service">

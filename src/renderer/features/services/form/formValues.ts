@@ -224,7 +224,7 @@ export function toDraft(
 /** The draft value for an empty field. */
 function defaultOf(field: SingleField): unknown {
   const { kind, unset } = getSettingRow(field)
-  const read = settingKinds[kind].read(unset)
+  const read = settingKinds[kind].parse(unset)
   const value = 'value' in read ? read.value : null
   return value ?? (field.startsWith('limits.') || field.startsWith('reservations.') ? null : 0)
 }
@@ -253,7 +253,7 @@ export function createFieldParser(errors: Record<string, string>) {
         : addError(field, 'Enter a file mode such as 0444.'),
     /** Returns null if the field is empty. */
     single: (field: SingleField, values: FormValues): unknown => {
-      const result = settingKinds[settings[field].kind].read(textOf(getPath(values, ...field.split('.'))))
+      const result = settingKinds[settings[field].kind].parse(textOf(getPath(values, ...field.split('.'))))
       if ('value' in result) return result.value
       addError(field, result.problem)
       return null

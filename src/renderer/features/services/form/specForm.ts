@@ -49,7 +49,7 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
     ports: readPorts(spec).map((port) => ({ ...port, published: port.published ?? '' })),
     mounts: readMounts(spec).map(({ sizeBytes, ...mount }) => ({
       ...mount,
-      size: sizeBytes === null ? '' : settingKinds.bytes.typed(sizeBytes),
+      size: sizeBytes === null ? '' : settingKinds.bytes.toInput(sizeBytes),
       was: mount.target,
     })),
     networks: readSpecNetworks(spec, names),

@@ -186,7 +186,7 @@ describe('the plan', () => {
     const port = screen.getByLabelText('Data path port')
     await userEvent.clear(port)
     await userEvent.type(port, '80')
-    expect(screen.getByText('A data path port is between 1024 and 49151.')).toBeVisible()
+    expect(screen.getByText('The data path port must be between 1024 and 49151.')).toBeVisible()
     expect(page.getSetup().choices.options.dataPathPort).toBe(4789)
     await userEvent.type(port, '80')
     await waitFor(() => expect(page.getSetup().choices.options.dataPathPort).toBe(8080))

@@ -97,7 +97,7 @@ export function MachineBlock({ machine, keys, prompts, steps, onSkip }: MachineB
   )
 }
 
-interface FindingsProps extends Pick<MachineBlockProps, 'machine' | 'keys' | 'asks' | 'steps'> {
+interface FindingsProps extends Pick<MachineBlockProps, 'machine' | 'keys' | 'prompts' | 'steps'> {
   readonly state: ReturnType<typeof machineState>
   readonly hasJoined: boolean
 }

@@ -32,7 +32,7 @@ export function unknownKeys(
     return {
       key,
       machineIds,
-      of: machineIds.length > 1 ? `${key.host} (jump host for ${machineIds.length} servers)` : name,
+      label: machineIds.length > 1 ? `${key.host} (jump host for ${machineIds.length} servers)` : name,
     }
   })
 }

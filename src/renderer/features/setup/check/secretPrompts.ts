@@ -61,7 +61,7 @@ function promptForError(
   const auth = hopsOf(choices, machine)[hop]?.auth
   const defaults = {
     ...promptTarget(choices, machine, hop),
-    refused: null,
+    rejection: null,
     question: '',
     changesLogin: false,
   }
@@ -73,7 +73,7 @@ function promptForError(
             ...defaults,
             kind: 'code',
             question: error.message,
-            rejection: isWrong(error) ? `${defaults.of} did not accept the answer.` : null,
+            rejection: isWrong(error) ? `${defaults.target} did not accept the answer.` : null,
           }
     case 'ssh.passphraseNeeded':
       return {
@@ -83,7 +83,7 @@ function promptForError(
       }
     case 'ssh.authFailed': {
       if (auth?.kind === 'password')
-        return { ...defaults, kind: 'password', rejection: `${defaults.of} did not accept the password.` }
+        return { ...defaults, kind: 'password', rejection: `${defaults.target} did not accept the password.` }
       const methods = accepted.safeParse(error.details).data?.accepts ?? []
       // The key was accepted but the answer was wrong. The next attempt prompts again.
       if (
@@ -122,7 +122,7 @@ function promptTarget(choices: SetupChoices, machine: SetupMachine, hop: number)
   return {
     machineId: machine.id,
     hop,
-    of: target === undefined ? 'this computer' : `${target.user}@${target.host}`,
+    target: target === undefined ? 'this computer' : `${target.user}@${target.host}`,
   }
 }
 

@@ -305,7 +305,7 @@ describe('an existing stack', () => {
             key: 'container_name',
             effect: 'dropped',
             title: 'container_name is left out',
-            reason: 'Swarm names containers itself.',
+            reason: 'Swarm names containers automatically.',
             hint: '',
             on: true,
             switchable: true,
@@ -321,7 +321,7 @@ describe('an existing stack', () => {
     })
     await userEvent.click(await screen.findByRole('button', { name: 'See what to adapt' }))
     const panel = within(await screen.findByRole('complementary', { name: 'Adapt to the swarm' }))
-    expect(await panel.findByText(/Swarm names containers itself/)).toBeVisible()
+    expect(await panel.findByText(/Swarm names containers automatically/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(panel.getByRole('switch', { name: /container_name/ }))
     await waitFor(() =>

@@ -26,8 +26,8 @@ function hoverOver(word: string) {
 }
 
 it.each([
-  ['image', 'image textThe image that tasks run, with its tag or digest.'],
-  ['container_name', /^container_name text.+Swarm names containers itself/],
+  ['image', 'image a stringThe image that tasks run, with its tag or digest.'],
+  ['container_name', /^container_name a string.+Swarm names containers automatically/],
 ])('describes %s and how Swarm handles it', async (key, help) => {
   hoverOver(key)
   const name = await screen.findByText(key, { selector: '.sd-hover b' })

@@ -156,7 +156,7 @@ describe('a plan', () => {
     const finding = {
       severity: 'error',
       code: 'plan.dataChanged',
-      message: 'The content of config shop_motd is another than the live one.',
+      message: 'The content of config shop_motd differs from the deployed content.',
       hint: '',
       item: 'shop_motd',
       kind: 'config',
@@ -207,7 +207,7 @@ describe('a plan', () => {
       'stacks.plan': () => plan(),
       'actions.run': () =>
         failuresLeft-- > 0
-          ? Promise.reject(new AppError('stack.planGone', 'The plan is no longer held.'))
+          ? Promise.reject(new AppError('stack.planGone', 'The plan has expired.'))
           : operation(),
     })
     await waitFor(() => expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeEnabled())
