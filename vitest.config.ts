@@ -6,14 +6,14 @@ const slow = ['src/**/*.slow.test.ts']
 /** These run the shell scripts that Swarmdeck sends to Linux nodes, or need other POSIX tools. */
 const posixOnly = [
   'src/main/features/apps/previews/previewReconciler.test.ts',
-  'src/main/features/cluster/{detour,newCluster,backups/adoptedBackups}.test.ts',
-  'src/main/features/cluster/raftState/{job*,look,transfer}.test.ts',
-  'src/main/core/hosts/{shellOver,sudoPassword}.test.ts',
+  'src/main/features/cluster/{addressRedirect,newCluster,backups/importBackups}.test.ts',
+  'src/main/features/cluster/raftState/{job*,inspectNode,transfer}.test.ts',
+  'src/main/core/hosts/{createShell,sudoPassword}.test.ts',
   'src/main/core/logs/searchHistory.test.ts',
   'src/main/features/metrics/readerProgram.test.ts',
   'src/main/features/nodes/network/overlay/overlayScript.test.ts',
   'src/main/features/operations/interruptedRecovery.test.ts',
-  'src/main/features/standalone/{composeScript,lentLogins,lookThere}.test.ts',
+  'src/main/features/standalone/{composeScript,temporaryCredentials,inspectRemoteProject}.test.ts',
   'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]
 

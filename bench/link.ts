@@ -124,7 +124,7 @@ async function measure(
     for (const method of methods) await method.close()
   }
   return {
-    methods: methods.map(({ name }, index) => ({ name, figures: computeStats(samples[index] ?? []) })),
+    methods: methods.map(({ name }, index) => ({ name, stats: computeStats(samples[index] ?? []) })),
     backToBack: computeStats(backToBackSamples),
     roundTrip: trips.length > 0 ? computeStats(trips) : null,
   }

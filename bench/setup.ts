@@ -48,7 +48,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     }
     const stats = samples.map((each) => computeStats(each))
     const text = report(
-      methods.map(({ name }, index) => ({ name, figures: stats[index]! })),
+      methods.map(({ name }, index) => ({ name, stats: stats[index]! })),
       rounds,
       (await lab.exec('node1', 'docker', 'version', '--format', '{{.Server.Version}}')).trim(),
     )

@@ -51,7 +51,7 @@ const playwright = {
   stats: { expected: 5, unexpected: 1, flaky: 1, skipped: 2 },
   suites: [
     {
-      file: 'nodes/life.spec.ts',
+      file: 'nodes/lifecycle.spec.ts',
       specs: [{ title: 'fine', ok: true, tests: [{ results: [passed] }] }],
       suites: [{ specs: [{ title: 'a page opens', ok: false, tests: [{ results: [result] }] }] }],
     },
@@ -72,7 +72,7 @@ describe('Vitest and Playwright reports', () => {
         '\n',
       ),
     )
-    expect(formatSlowestFiles(files, 1)).not.toContain('life.spec.ts')
+    expect(formatSlowestFiles(files, 1)).not.toContain('lifecycle.spec.ts')
   })
 
   it('list failures by time, without colors or stack traces', () => {

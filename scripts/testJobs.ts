@@ -48,11 +48,16 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
   }
 }
 
-/** The tests tagged `core`. Files that start their own labs are left out, because they would not use this engine. */
-export const engineJobs = (run: TestRun, engine: Engine): TestJob[] =>
-  filesTagged('core')
+/**
+ * The tests tagged `core`, and the REST workflows. Files that start their own labs are left out, because they would not
+ * use this engine.
+ */
+export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
+  ...filesTagged('core')
     .filter((file) => requirementsOf(file, readSource(file)).lab === 'provided')
-    .map((file) => fileJob(run, file, { tag: 'core', engine }))
+    .map((file) => fileJob(run, file, { tag: 'core', engine })),
+  fileJob(run, 'src/main/server/rest/workflows.lab.ts', { engine }),
+]
 
 export const packageJob = (run: TestRun): TestJob => ({
   name: 'package',

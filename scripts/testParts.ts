@@ -5,17 +5,17 @@ import { root } from './nodeVersion.mjs'
 
 /** Lab tests whose part is not named after their folder. The first match wins. */
 const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
-  ['setup/badDays', 'badDays'],
-  ['setup/everyStep', 'badDays'],
+  ['setup/failures', 'failures'],
+  ['setup/serverLoss', 'failures'],
   ['apps/traefik', 'traefik'],
-  ['cluster/raftState/', 'badDays'],
-  ['cluster/recovery/', 'badDays'],
+  ['cluster/raftState/', 'failures'],
+  ['cluster/recovery/', 'failures'],
   ['nodeLinks/', 'nodes'],
   ['docker/', 'connections'],
   ['hosts/', 'connections'],
   ['state/', 'services'],
   ['operations/swarmActions', 'cluster'],
-  ['operations/cutOffMigration', 'storage'],
+  ['operations/interruptedMigration', 'storage'],
   ['operations/operations', 'services'],
   ['operations/', 'nodes'],
   ['images/', 'stacks'],

@@ -103,6 +103,6 @@ jobs:
           - **macOS:** open Swarmdeck once, then choose **Open Anyway** in System Settings > Privacy & Security. After each update, macOS asks for access to the Keychain again. Choose **Always Allow**.
           - **Windows:** choose **More info**, then **Run anyway**.
 
-          See the [installation guide](https://github.com/$GH_REPO/blob/$TAG/docs/install.md) for details and for the systems that have been tested.
+          See the [installation guide](https://github.com/$GH_REPO/blob/$TAG/docs/install.md) for details, and the [testing guide](https://github.com/$GH_REPO/blob/$TAG/docs/testing.md) for the systems that have been tested.
           EOF
           gh release create "$TAG" dist/* --draft --verify-tag --notes-file notes.md --generate-notes

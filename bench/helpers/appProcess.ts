@@ -42,7 +42,7 @@ export async function startMeasuredApp(
 
 export async function getResourceUsage(app: ChildProcess): Promise<ResourceUsage> {
   const response = once(app, 'message')
-  app.send('figures')
+  app.send('usage')
   return usageSchema.parse((await response)[0])
 }
 

@@ -29,7 +29,7 @@ interface Step {
 
 const openFromSidebar = (page: Page, name: string) =>
   page
-    .getByRole('navigation', { name: 'Places' })
+    .getByRole('navigation', { name: 'Cluster pages' })
     .getByRole('link', { name: new RegExp(`^${name}\\b`) })
     .click()
 const rowCount: WatchedContent = { selector: '[role=grid]', attribute: 'aria-rowcount' }
@@ -130,7 +130,7 @@ export async function timePages(
   await page.goto(`${clusterUrl}/services`)
   await page.getByRole('grid', { name: 'Services' }).waitFor({ timeout: 120_000 })
   // Services appear before their tasks have loaded, and loading the tasks keeps the page busy.
-  await page.getByText('Reading the tasks').waitFor({ state: 'hidden', timeout: 120_000 })
+  await page.getByText('Loading tasks').waitFor({ state: 'hidden', timeout: 120_000 })
   await page.waitForTimeout(5_000)
   const times = new Map<string, StepTimes>()
   for (const step of steps) {

@@ -127,9 +127,9 @@ CONFIG
   done
   # In a sandbox, root cannot raise limits, so Debian's init script fails at `ulimit`. Patch it now and after installs.
   mkdir -p "$disk/etc/apt/apt.conf.d" "$disk/etc/init.d"
-  local mend="sed -i 's/^\\([[:space:]]*ulimit .*[^e]\\)\$/\\1 || true/' /etc/init.d/docker 2>/dev/null || true"
-  echo "DPkg::Post-Invoke { \"$mend\"; };" >"$disk/etc/apt/apt.conf.d/99lab"
-  [ ! -e "$BASE/etc/init.d/docker" ] || { cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"; (cd "$disk" && sh -c "${mend//\/etc/etc}"); }
+  local fix="sed -i 's/^\\([[:space:]]*ulimit .*[^e]\\)\$/\\1 || true/' /etc/init.d/docker 2>/dev/null || true"
+  echo "DPkg::Post-Invoke { \"$fix\"; };" >"$disk/etc/apt/apt.conf.d/99lab"
+  [ ! -e "$BASE/etc/init.d/docker" ] || { cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"; (cd "$disk" && sh -c "${fix//\/etc/etc}"); }
   # Hide the base system's engine key with an overlay whiteout. Otherwise all hosts would have the same engine ID.
   [ ! -e "$BASE/etc/docker/key.json" ] || mknod "$disk/etc/docker/key.json" c 0 0
   # Hide this computer's Docker options. Skip bare hosts, where dpkg would prompt about the existing file.

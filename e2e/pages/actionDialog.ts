@@ -19,8 +19,8 @@ export class ActionDialog {
     this.consequences = this.root.getByRole('listitem')
     this.commands = this.root.getByRole('group', { name: 'Docker command' }).getByRole('code')
     this.cancel = this.root.getByRole('button', { name: 'Cancel' })
-    this.refusal = this.root.getByRole('alert')
-    this.lookAgain = this.root.getByRole('button', { name: 'Check again' })
+    this.error = this.root.getByRole('alert')
+    this.recheck = this.root.getByRole('button', { name: 'Check again' })
     this.typedName = this.root.getByRole('textbox', { name: /^Type .* to confirm$/ })
   }
 

@@ -91,7 +91,7 @@ export class AddressDialog {
   async #selectType(type: string): Promise<void> {
     await this.root
       .getByRole('radiogroup', { name: 'Connection type' })
-      .getByText(way, { exact: true })
+      .getByText(type, { exact: true })
       .click()
   }
 
@@ -108,8 +108,8 @@ export class AddressDialog {
     if (server.keyPath !== undefined) {
       await group.getByLabel('Private key file', { exact: true }).fill(server.keyPath)
     }
-    if (machine.secret !== undefined) {
-      await field(login === 'password' ? 'Password' : 'Passphrase (if the key has one)').fill(machine.secret)
+    if (server.secret !== undefined) {
+      await field(login === 'password' ? 'Password' : 'Passphrase (if the key has one)').fill(server.secret)
     }
   }
 }

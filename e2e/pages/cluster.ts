@@ -58,10 +58,10 @@ export class Screen {
   }
 
   /** Clicks a link in the sidebar. */
-  async go(place: Place): Promise<void> {
+  async go(route: SidebarPage): Promise<void> {
     await this.page
       .getByRole('navigation', { name: 'Cluster pages' })
-      .getByRole('link', { name: place })
+      .getByRole('link', { name: route })
       .click()
   }
 

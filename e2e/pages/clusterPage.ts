@@ -14,7 +14,7 @@ export class ClusterPage {
 
   joinCommand(role: 'worker' | 'manager'): JoinCommand {
     const name = role === 'worker' ? 'Worker' : 'Manager'
-    return new JoinLine(this.#screen.main.getByRole('group', { name: `${name} join command` }), role)
+    return new JoinCommand(this.#screen.main.getByRole('group', { name: `${name} join command` }), role)
   }
 
   get autolock(): Locator {

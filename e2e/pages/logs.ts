@@ -54,10 +54,13 @@ export class Logs {
     await this.#page.getByRole('dialog').getByRole('button', { name: next }).click()
   }
 
-  async custom(now: string, asked: { readonly since?: string; readonly tail?: string }): Promise<void> {
-    await this.pane.getByRole('button', { name: now }).click()
-    await this.since.fill(asked.since ?? '')
-    await this.tail.fill(asked.tail ?? '')
+  async setCustomRange(
+    current: string,
+    range: { readonly since?: string; readonly tail?: string },
+  ): Promise<void> {
+    await this.pane.getByRole('button', { name: current }).click()
+    await this.since.fill(range.since ?? '')
+    await this.tail.fill(range.tail ?? '')
     await this.#page.getByRole('dialog').getByRole('button', { name: 'Load' }).click()
   }
 

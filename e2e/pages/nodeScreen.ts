@@ -15,8 +15,8 @@ export class NodeScreen {
     this.#screen = screen
     this.#hostname = hostname
     this.title = screen.title
-    this.link = screen.region('Connection to this node')
-    this.state = this.link.getByRole('status')
+    this.connection = screen.region('Connection to this node')
+    this.state = this.connection.getByRole('status')
   }
 
   /** Selects an item, such as `Remove…`, from the actions menu. */

@@ -22,7 +22,7 @@ export class Operations {
     await this.#tray.getByRole('button', { name: 'Show all operations' }).click()
   }
 
-  async fold(): Promise<void> {
+  async collapse(): Promise<void> {
     await this.#tray.getByRole('button', { name: 'Collapse operations' }).click()
   }
 

@@ -28,7 +28,7 @@ export class Projects {
     await this.dialog.getByText(kind, { exact: true }).click()
   }
 
-  async look(): Promise<void> {
+  async preview(): Promise<void> {
     await this.dialog.getByRole('button', { name: 'Preview' }).click()
   }
 

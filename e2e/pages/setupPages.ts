@@ -32,9 +32,9 @@ export class SetupPages {
   }
 
   /** Confirms the host keys of this many unknown servers. */
-  async compareKeys(machines: number): Promise<void> {
-    const first = machines === 1 ? /^First connection to / : `First connection to ${machines} servers`
-    await expect(this.page.getByText(first)).toBeVisible(patience)
+  async compareKeys(serverCount: number): Promise<void> {
+    const first = serverCount === 1 ? /^First connection to / : `First connection to ${serverCount} servers`
+    await expect(this.page.getByText(first)).toBeVisible(longTimeout)
     await this.page.getByRole('checkbox', { name: /^I verified / }).click()
   }
 
@@ -49,7 +49,7 @@ export class SetupPages {
   async run(): Promise<void> {
     await this.page
       .getByRole('button', { name: /^(Set up|Add) \d+ servers?$/, disabled: false })
-      .click(patience)
+      .click(longTimeout)
   }
 
   /** Waits for the overview of the new swarm. */
@@ -61,7 +61,7 @@ export class SetupPages {
 
   step(server: string, title: string | RegExp): Locator {
     return this.page
-      .getByRole('list', { name: `Steps for ${machine}`, exact: true })
+      .getByRole('list', { name: `Steps for ${server}`, exact: true })
       .getByRole('listitem')
       .filter({ hasText: title })
   }

@@ -73,7 +73,7 @@ for (const { colorScheme, ...size } of windows) {
     await scan('volume')
     await screen.goTo('storage/+new')
     await expect(screen.region('Test the share')).toBeVisible()
-    await look('new volume')
+    await scan('new volume')
     await screen.goTo('storage/+backups')
     await expect(screen.table('Backups').rows.first()).toBeVisible()
     await scan('backups')
@@ -111,10 +111,10 @@ for (const { colorScheme, ...size } of windows) {
     await scan('node labels')
     await screen.tab('Machine').click()
     await expect(screen.region('Connection to this node')).toBeVisible()
-    await look('node machine')
+    await scan('node machine')
     await screen.button('Set custom route…').click()
     await expect(screen.dialog.getByRole('button', { name: 'Test and save' })).toBeVisible()
-    await look('custom node connection')
+    await scan('custom node connection')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
     for (const action of ['Promote', 'Remove…']) {
@@ -137,10 +137,10 @@ for (const { colorScheme, ...size } of windows) {
     await scan('stack')
     await screen.goTo('stacks/shop/history')
     await expect(screen.main.getByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
-    await look('history of a stack')
+    await scan('history of a stack')
     await screen.goTo('stacks/+new')
     await expect(screen.button('Start with an empty file')).toBeVisible()
-    await look('new stack')
+    await scan('new stack')
     await screen.goTo('stacks/shop/edit')
     const code = new StackScreen(screen)
     await expect(code.code).toContainText('services')
@@ -192,7 +192,7 @@ for (const { colorScheme, ...size } of windows) {
       await screen.tab(tab).click()
       await expect(screen.main.getByRole('tabpanel', { name: tab })).not.toBeEmpty()
       await expect(screen.main.getByRole('status', { name: /^(Reading|Loading)/ })).toHaveCount(0)
-      await look(`task, ${tab}`)
+      await scan(`task, ${tab}`)
     }
 
     await screen.goTo('services/new')
@@ -247,7 +247,7 @@ for (const { colorScheme, ...size } of windows) {
     }
     await screen.goTo('cluster/recovery')
     await expect(screen.main.getByRole('button', { name: 'Check again' })).toBeVisible()
-    await look('recovery')
+    await scan('recovery')
 
     await page.keyboard.press('Control+k')
     await page.getByRole('dialog').getByRole('textbox').fill('scale')

@@ -21,7 +21,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   const main = page.getByRole('main')
   const dialog = page.getByRole('dialog')
   const tray = page.getByRole('region', { name: 'Operations', exact: true })
-  const place = (name: string) =>
+  const sidebarLink = (name: string) =>
     page
       .getByRole('navigation', { name: 'Cluster pages' })
       .getByRole('link', { name: new RegExp(`^${name}`) })

@@ -26,7 +26,7 @@ test(
     await page.goto('about:blank')
     await page.goto(`${origin}/#token=${token}`)
     await page.getByRole('main').getByRole('link', { name: /demo/i }).first().click()
-    const places = page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link')
+    const sidebarLinks = page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link')
     const main = page.getByRole('main')
     await expect(sidebarLinks).toHaveCount(9)
     for (const link of await sidebarLinks.all()) {

@@ -39,7 +39,7 @@ test(
 
     await projects.start()
     await projects.dialog.getByLabel('Project name').fill('shop')
-    await projects.from('Folder')
+    await projects.selectSource('Folder')
     await projects.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
     await projects.preview()
     await expect(projects.dialog).toContainText('3 files')
@@ -58,7 +58,7 @@ test(
     await projects.dialog.getByLabel('Remove its volumes too').check()
     await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
     await projects.confirm('Take shop down')
-    await expect(projects.panel).toContainText('No projects yet.', settled)
+    await expect(projects.panel).toContainText('No projects yet.', longTimeout)
     expect(await cli('node2', 'ps', '-aq')).toBe('')
     expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
 

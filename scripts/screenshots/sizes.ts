@@ -20,13 +20,13 @@ export async function captureSizes(session: DesktopSession, camera: Camera): Pro
       const page = await open(`/c/${id}/overview`)
       page.setDefaultTimeout(LOAD_TIMEOUT_MS)
       await page.getByRole('region', { name: 'Needs attention' }).waitFor()
-      await settled(page)
-      for (const place of await page
+      await waitForRender(page)
+      for (const link of await page
         .getByRole('navigation', { name: 'Cluster pages' })
         .getByRole('link')
         .all()) {
-        await place.click()
-        await settled(page)
+        await link.click()
+        await waitForRender(page)
         await page
           .getByRole('status', { name: /^(?:Reading|Loading)/ })
           .first()

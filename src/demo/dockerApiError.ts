@@ -5,7 +5,7 @@ export class DockerApiError extends Error {
 
   constructor(status: number, message: string) {
     super(message)
-    this.name = 'Refusal'
+    this.name = 'DockerApiError'
     this.status = status
   }
 }

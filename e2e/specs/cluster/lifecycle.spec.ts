@@ -101,14 +101,14 @@ test.describe('on new servers', () => {
 
       // The last manager can leave only after the cluster's name is typed.
       await screen.button('Leave swarm…').click()
-      await expect(page.dialog.verb('Leave and delete swarm')).toBeDisabled()
+      await expect(page.dialog.button('Leave and delete swarm')).toBeDisabled()
       await page.dialog.typedName.fill('second')
-      await expect(page.dialog.verb('Leave and delete swarm')).toBeDisabled()
+      await expect(page.dialog.button('Leave and delete swarm')).toBeDisabled()
       await page.dialog.typedName.fill('first')
       await page.dialog.confirm('Leave and delete swarm')
-      await expect(new SwarmProblem(screen.page).button('Create a swarm…')).toBeVisible(settled)
-      expect(await standing('node1')).toBe('inactive false')
-      for (const secret of [token, shown]) expect(swarmdeck.log()).not.toContain(secret)
+      await expect(new SwarmProblem(screen.page).button('Create a swarm…')).toBeVisible(longTimeout)
+      expect(await readSwarmState('node1')).toBe('inactive false')
+      for (const secret of [token, unlockKey]) expect(swarmdeck.log()).not.toContain(secret)
     },
   )
 })

@@ -9,7 +9,7 @@ test(
   async ({ desktop, folders }) => {
     const app = await desktop.launch({ args: ['--demo'] })
     const page = await desktop.open()
-    const places = page.getByRole('navigation', { name: 'Cluster pages' })
+    const sidebar = page.getByRole('navigation', { name: 'Cluster pages' })
     const caFile = join(folders.home, 'certificates', 'ca.pem')
     const savedFile = join(folders.home, 'map.svg')
     // Playwright cannot operate native dialogs, so they are answered in the main process.

@@ -190,7 +190,7 @@ test(
     await docker.run('chatty', chatty, '--constraint', 'node.hostname==node1')
     const screen = await cluster.open('services/fields/logs')
     const logs = new Logs(screen.page)
-    await logs.lines.getByRole('button', { name: 'Show all 4 repeated lines' }).click(pulled)
+    await logs.lines.getByRole('button', { name: 'Show all 4 repeated lines' }).click(pullTimeout)
     await expect(logs.line('slow answer').nth(3)).toBeVisible()
     await expect(logs.line('/p/3')).toBeVisible()
     await logs.lines.getByRole('button', { name: 'Line details' }).nth(2).click()

@@ -77,7 +77,7 @@ test('labels are added, changed and removed, and undone from the tray', async ({
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
   await expect.poll(async () => (await docker.tasks('fast'))[0]?.Node).toBe('node2')
 
-  await screen.operations.unfold()
+  await screen.operations.expand()
   await screen.operations.undo('Labeling node2').click()
   await dialog.confirm('Change labels of node2')
   await expect

@@ -38,7 +38,7 @@ test('the form and the Docker command that it shows create the same service', as
     .first()
     .fill('node.role==worker')
   await form.fill(form.section('Resources'), { 'CPU limit': '0.5', 'Memory limit': '64MiB' })
-  await form.set('Updates')
+  await form.enableSection('Updates')
   await form.fill(form.section('Updates'), { Delay: '1s', 'Monitor period': '2s', 'Max failure ratio': '25' })
   await form.choose(form.section('Updates'), 'Order', 'Start first')
   await form.choose(form.section('Updates'), 'On failure', 'Roll back')

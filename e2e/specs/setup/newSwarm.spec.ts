@@ -80,7 +80,7 @@ test.describe('two servers from ~/.ssh/config', () => {
       await setup.open()
       for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
       await page.getByRole('button', { name: 'Check 2 servers' }).click()
-      await setup.testWith(testImage)
+      await setup.setTestImage(testImage)
       await setup.run()
       await setup.expectReady()
       expect(await clicks()).toBeLessThanOrEqual(5)

@@ -106,7 +106,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await stack.item('data').click()
   await expect(screen.region('shop_data')).toContainText('node1')
   await screen.button('Roll back to revision 1').click()
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   await screen.goTo('stacks/shop/history')
   await expect(stack.revision(3)).toContainText('Done', longTimeout)
   expect((await docker.inspect('service', 'shop_web')).Spec.TaskTemplate.ContainerSpec.Image).toContain(

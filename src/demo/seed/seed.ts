@@ -44,7 +44,7 @@ export function seedSwarm(
     }
   const names = {
     network: (name: string) => stackNetworks.get(name) ?? findNetwork(cluster, name).Id,
-    networkOfOthers: (name: string) => stackNetworks.get(name),
+    externalNetwork: (name: string) => stackNetworks.get(name),
     secret: (name: string) => findOrCreateByName(cluster, cluster.secrets, name),
     config: (name: string) => findOrCreateByName(cluster, cluster.configs, name),
   }

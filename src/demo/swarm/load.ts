@@ -123,10 +123,10 @@ function demandOf(name: string, task: DemoTask): Demand {
   const wave = createWave(name, task.id)
   const demand = {
     cores: isThrottled ? maxCores : cores,
-    swing: wave,
+    wave,
     kib,
     mib: usedMib,
-    heldBack: isThrottled,
+    isThrottled,
   }
   demands.set(task, demand)
   return demand

@@ -304,7 +304,7 @@ describe('a token for one stack', () => {
     await admin.automation.add({ connectionId: demo, name: 'Yearly', on: false, when, actions: [restart] })
     const scope = { connectionId: demo }
     const readEverything = async (reader: Client, bearer: string) => ({
-      picture: await first(reader.cluster.watch(scope)),
+      snapshot: await first(reader.cluster.watch(scope)),
       glance: await first(reader.connections.watch()),
       health: await reader.cluster.health(scope),
       events: await reader.cluster.events(scope),
@@ -318,7 +318,7 @@ describe('a token for one stack', () => {
         ),
       ),
       volumes: await last(reader.volumes.read(scope)),
-      figures: await reader.metrics.now({ ...scope, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
+      metrics: await reader.metrics.now({ ...scope, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
       operations: await first(reader.actions.watch()),
       audit: await reader.actions.audit({}),
       rules: await first(reader.automation.watch(scope)),
@@ -343,7 +343,7 @@ describe('a token for one stack', () => {
     )
     expect(own.stacks).toMatchObject([{ name: 'shop' }])
     expect(JSON.stringify(own.prometheus)).toContain('shop_web')
-    for (const list of [own.secrets, own.networks, own.figures.services, own.audit])
+    for (const list of [own.secrets, own.networks, own.metrics.services, own.audit])
       expect(list).not.toEqual([])
     expect(await request('GET', '/api/swarm/services')).toMatchObject({
       json: { count: own.stacks[0]?.services },

@@ -158,7 +158,7 @@ it('reports only swarmdeck_up 0 for an unresponsive cluster', () => {
 it('reports the age of backups while their cluster is down', () => {
   const backups = [{ dataId: 'database:db', kind: 'postgres', name: 'db', createdAt: asOf }] as const
   const automation = { rules: [], alerts: [], backups, nowMs: Date.parse(asOf) + 90_000 }
-  const down = { health: null, statistics: null, members: null, figures: null, network: null }
+  const down = { health: null, statistics: null, members: null, metrics: null, network: null }
   expect(textOf([{ name: 'lost', ...down, automation }]).split('\n')).toContain(
     'swarmdeck_backup_age_seconds{connection="lost",data="db",data_id="database:db",kind="postgres"} 90',
   )

@@ -424,11 +424,11 @@ export const renewAddress = describeAction(
   z.object({ kind: z.literal('swarm.renewAddress'), node: reference }),
   {
     role: 'admin',
-    verb: () => 'Renew the address of',
+    verb: () => 'Update the address of',
     labels: ({ node }) =>
       describeSwarmAction(
-        `Renewing the address of ${node}`,
-        `renew the address of ${node} among the managers`,
+        `Updating the address of ${node}`,
+        `update the address of ${node} among the managers`,
       ),
     commands: ({ node }) => [
       '# on another manager',

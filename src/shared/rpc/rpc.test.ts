@@ -14,7 +14,7 @@ import { serve } from './server.ts'
 const contract = {
   shop: {
     price: query(
-      z.object({ name: z.string().min(1, 'Name it.'), amount: z.number().default(1) }),
+      z.object({ name: z.string().min(1, 'Enter a name.'), amount: z.number().default(1) }),
       z.number(),
     ),
     owner: query(z.void(), z.object({ name: z.string() })),
@@ -123,7 +123,7 @@ describe('a call', () => {
     const price = vi.fn()
     const { client } = open({ price })
     const error = await failure(client.price({ name: '' }))
-    expect(error).toMatchObject({ code: 'input.invalid', field: 'name', message: 'Name it.' })
+    expect(error).toMatchObject({ code: 'input.invalid', field: 'name', message: 'Enter a name.' })
     expect(price).not.toHaveBeenCalled()
   })
 
@@ -350,7 +350,7 @@ describe('a lossless stream', () => {
     async function* broken(): AsyncGenerator<number> {
       yield 1
       await tick()
-      throw new AppError('link.lost', 'The link broke.')
+      throw new AppError('link.lost', 'The connection was lost.')
     }
     const { client } = open({ receipts: () => broken() })
     const iterator = client.receipts()[Symbol.asyncIterator]()
@@ -416,7 +416,7 @@ describe('a slow reader', () => {
     async function* ends(): AsyncGenerator<number> {
       for (const n of [1, 2, 3]) yield n
       await tick()
-      throw new AppError('link.lost', 'The link broke.')
+      throw new AppError('link.lost', 'The connection was lost.')
     }
     const { client } = open({ temperature: () => ends() })
     const iterator = client.temperature()[Symbol.asyncIterator]()

@@ -432,7 +432,7 @@ export function formatSettingInput(field: SingleField, value: unknown): string {
   const { kind, unset, zeroIsUnset } = getSettingRow(field)
   const isUnset =
     value === null || value === undefined || (value === 0 && (unset === '' || zeroIsUnset === true))
-  return isUnset ? unset : settingKinds[kind].typed(value)
+  return isUnset ? unset : settingKinds[kind].toInput(value)
 }
 
 export const isSingleField = (field: string): field is SingleField => Object.hasOwn(settings, field)

@@ -245,7 +245,7 @@ function rulesOf(service: Placeable): Rules {
   const found = rulesCache.get(service)
   if (found !== undefined) return found
   const all = placementRules(service)
-  const rules = { all, ofLoad: all.filter(({ obstacle }) => loadObstacles.has(obstacle)) }
+  const rules = { all, loadRules: all.filter(({ obstacle }) => loadObstacles.has(obstacle)) }
   rulesCache.set(service, rules)
   return rules
 }

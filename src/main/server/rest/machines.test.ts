@@ -25,7 +25,7 @@ const setup = () => {
   const chosen = choices.repairs[repair.id] ?? true
   const isChecking = pollCount < 2
   const error = isChecking
-    ? new AppError('setup.notReady', 'The check is still under way.', { details: { isChecking } })
+    ? new AppError('setup.notReady', 'The check is still running.', { details: { isChecking } })
     : chosen
       ? null
       : new AppError('setup.notReady', 'm1: Docker is not installed.', { field: 'checks' })

@@ -51,7 +51,7 @@ const routes: readonly (readonly [string, string, object])[] = [
   ['DELETE', 'swarm/stacks/shop?wait=0.3', {}],
   ['POST', 'swarm/secrets/key/rotate?wait=0.3', { text: 'x' }],
 ]
-const dockerError = new AppError('engine.invalid', 'The engine takes no such image.').toData()
+const dockerError = new AppError('engine.invalid', 'The engine rejected the image.').toData()
 
 it.each([
   ['converged', null, 200, undefined, undefined],

@@ -376,7 +376,7 @@ describe('logs', () => {
   it('are sent as text, with notes and truncated lines marked', async () => {
     overrides.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('one'), { ...line('two'), cut: true }] }
-      yield { kind: 'note', at: '2026-01-01T00:00:00.000Z', text: 'node3 is out of reach' }
+      yield { kind: 'note', at: '2026-01-01T00:00:00.000Z', text: 'node3 is unreachable' }
       yield {
         kind: 'unreadable',
         serviceId: 's1',
@@ -386,7 +386,7 @@ describe('logs', () => {
     })
     const result = await request('GET', '/api/swarm/services/web/logs?tail=10&since=15m')
     expect(result.text).toBe(
-      'one\ntwo [cut at 1 MiB]\n# node3 is out of reach\n# Docker keeps no logs.\n# docker service update\n',
+      'one\ntwo [cut at 1 MiB]\n# node3 is unreachable\n# Docker keeps no logs.\n# docker service update\n',
     )
     expect(result.headers.get('content-type')).toBe('text/plain; charset=utf-8')
     expect(lastCall()?.input).toEqual({
@@ -432,13 +432,13 @@ describe('logs', () => {
   it('report a failure mid-stream and close the connection', async () => {
     overrides.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('first')] }
-      throw new AppError('link.lost', 'The link is gone.')
+      throw new AppError('link.lost', 'The connection was lost.')
     })
     const text = await request('GET', '/api/swarm/services/web/logs').then(
       (result) => result.text,
-      () => 'broken off',
+      () => 'interrupted',
     )
-    expect(text).toMatch(/broken off|# The link is gone\./)
+    expect(text).toMatch(/interrupted|# The connection was lost\./)
   })
 })
 
