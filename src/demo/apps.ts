@@ -152,12 +152,12 @@ export async function buildDemoVersion({ action: { app, commit }, builder }: Ver
     steps: [
       {
         title: `Build ${app} on ${builder.node.hostname}`,
-        async *take(_: unknown, signal: AbortSignal) {
+        async *run(_: unknown, signal: AbortSignal) {
           image = yield* simulateBuild(app, short, signal)
           return { state: 'done' as const, detail: `Built commit ${short}` }
         },
       },
     ],
-    built: () => ({ image, means: { hasShell: false, hasCheck: false }, shipped: null }),
+    built: () => ({ image, capabilities: { hasShell: false, hasCheck: false }, shipped: null }),
   }
 }

@@ -202,7 +202,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const alwaysOn = createAlwaysOnFeature(core, {
     localClient: () => localClient(contract, late.all.get().handlers, core.self),
     stacks: stacks.stacks,
-    savedCredentials: registries.keptLogin,
+    savedCredentials: registries.savedCredentials,
     adoptCredentials: registries.adoptLogin,
     journal: operations.journal,
     rules: ruleTransfer(store.database),

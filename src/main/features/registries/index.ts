@@ -23,13 +23,13 @@ export function createRegistriesFeature({ store, clusters, deps }: Core) {
     secrets: store.secrets,
     docker: createDockerCredentials(deps),
   })
-  const keptLogin = (server: string): RegistryAuthConfig | null => credentials.saved(server)
+  const savedCredentials = (server: string): RegistryAuthConfig | null => credentials.saved(server)
   const engine = clusters.engine.bind(clusters)
   return {
     adoptLogin: credentials.adopt.bind(credentials),
-    logins: createRegistryAuthLookup(deps, keptLogin),
-    keptLogin,
-    tools: () => ({ keptLogin }),
+    logins: createRegistryAuthLookup(deps, savedCredentials),
+    savedCredentials,
+    tools: () => ({ savedCredentials }),
     handlers: { registries: registriesHandlers({ registries: credentials, engine, audit: store.audit }) },
   }
 }

@@ -9,7 +9,7 @@ const TYPING_DELAY_MS = 250
 
 export interface DraftActionFormProps extends Omit<
   ActionFormProps,
-  'actions' | 'keptAs' | 'asked' | 'settling'
+  'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
    * Compared by value, and undefined while the fields are invalid. An action that can become a rule must always be
