@@ -36,7 +36,7 @@ export interface UseVolumeProps {
   readonly onSkipTest?: () => void
 }
 
-const useModes = [
+const targetChoices = [
   { value: 'stack', label: 'In a stack' },
   { value: 'service', label: 'In a service' },
   { value: 'nodes', label: 'On nodes' },
@@ -74,7 +74,7 @@ export function UseVolume({
     <Panel title="Use the volume">
       <div className={classes.form}>
         <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
-        <SegmentedControl aria-label="Where it is used" data={useModes} {...form.field('way')} />
+        <SegmentedControl aria-label="Where it is used" data={targetChoices} {...form.field('way')} />
         {warning !== null && (
           <div className={classes.warning}>
             <StatusLabel status="warn">{warning}</StatusLabel>

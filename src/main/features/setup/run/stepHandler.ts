@@ -84,12 +84,12 @@ export interface RunState extends Omit<RunContext, 'machineId' | 'isRetry' | 'si
 const MAX_CONNECTION_ATTEMPTS = 2
 const RETRY_DELAY_MS = 1000
 
-/** @param onFailure with `go on`, dependent steps still run if this one fails */
+/** @param onFailure with `continue`, dependent steps still run if this one fails */
 export function toStep(
   run: RunState,
   { id, machineId, title, needs }: Pick<PlannedStep, 'id' | 'machineId' | 'title' | 'needs'>,
   handler: StepHandler,
-  onFailure: 'wait' | 'go on' = 'wait',
+  onFailure: 'wait' | 'continue' = 'wait',
 ): Step {
   return {
     id,

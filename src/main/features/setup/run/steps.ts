@@ -64,7 +64,7 @@ export function buildRemoveSteps(run: RunState): Step[] {
       run,
       { id: `out:${id}`, machineId: id, title: `Remove ${name} from the swarm`, needs },
       removeMachine,
-      'go on',
+      'continue',
     )
   const workers = started.filter(({ role }) => role === 'worker')
   const managers = started.filter(({ role }) => role === 'manager')

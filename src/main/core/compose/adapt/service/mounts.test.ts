@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { adapt, dataOf } from '../../../../../testing/compose/adaptedFixture.ts'
 
-const adaptService = (value: string) =>
+const adaptService = (value: string): unknown =>
   dataOf(adapt(`services: { web: { image: web, use_api_socket: ${value} } }`)).services.web
 
 it.each(['true', 'True', 'yes', '"${SOCKET:-true}"'])(
   'mounts docker.sock for use_api_socket: %s',
   (value) => {
-    expect(adaptService(value).volumes).toEqual(['/var/run/docker.sock:/var/run/docker.sock'])
+    expect(adaptService(value)).toHaveProperty('volumes', ['/var/run/docker.sock:/var/run/docker.sock'])
   },
 )
 
