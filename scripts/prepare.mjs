@@ -7,8 +7,8 @@ if (process.env.npm_package_resolved === undefined) dropNeedlessWarnings(`${root
 else {
   const { setUp } = await import('./setUp.mjs')
   await setUp()
-  const { builtOrExit } = await import('./ensureBuilt.ts')
-  await builtOrExit()
+  const { buildOrExit } = await import('./ensureBuilt.ts')
+  await buildOrExit()
 }
 
 /**

@@ -9,7 +9,8 @@ test(
     // The demo's sample rule would also cover the new database.
     await screen.goTo('automation')
     const backupRule = screen.main.getByRole('switch', { name: 'Run “Back up all data”' })
-    await backupRule.click({ force: true })
+    // The rows are reordered while the sample rules run, so a click at a position could hit another rule.
+    await backupRule.dispatchEvent('click')
     await expect(backupRule).not.toBeChecked()
     await screen.goTo('apps')
     await screen.table('Apps').row('shop_web').getByRole('link', { name: 'shop_web' }).click()
