@@ -75,7 +75,8 @@ const removeVolumes = (): Promise<unknown> =>
         node,
         'sh',
         '-c',
-        'docker ps -aq --filter status=exited | xargs -r docker rm -v; docker volume ls -q | xargs -r docker volume rm',
+        // Killing a node can leave a container in any state, such as the helper of a running backup.
+        'for v in $(docker volume ls -q); do docker ps -aq --filter volume=$v | xargs -r docker rm -f; docker volume rm $v; done',
       )
       expect(dockerOn(node, 'volume', 'ls', '-q')).toBe('')
     }
