@@ -1,7 +1,7 @@
-// How the three bundles are built: main (the command, the Electron shell, the browser host, and three threads: the history, large stack files and encryption), preload,
-// renderer. They hold every package that they use, so that an installed Swarmdeck has no dependencies.
-// Minified explicitly, because electron-vite leaves main and preload readable by default; the preload is CommonJS
-// (`.cjs`), because a sandboxed preload cannot be an ES module.
+// Builds three bundles: main, preload and renderer. Main contains the CLI, the Electron shell, the browser host and
+// the workers for metrics history, large stack files and encryption. All packages are bundled, so an installed
+// Swarmdeck has no dependencies. Minification is explicit, because electron-vite skips it for main and preload by
+// default. The preload is CommonJS (`.cjs`), because a sandboxed preload cannot be an ES module.
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
@@ -9,16 +9,16 @@ import { defineConfig } from 'electron-vite'
 import type { Plugin } from 'vite'
 import { manualPlugin } from './scripts/manual.ts'
 
-const at = (path: string) => resolve(import.meta.dirname, path)
+const fromRoot = (path: string) => resolve(import.meta.dirname, path)
 
-/** Pages have addresses of several levels (`/c/prod/nodes`): assets are named from the root, not beside the page. */
+/** Routes are nested (`/c/prod/nodes`), so asset URLs must be absolute. */
 const baseAtRoot = { name: 'base-at-root', config: () => ({ base: '/' }) }
 
 /**
- * A rule for `*::before` has Chromium work out two more styles for every element, a third of the time that a new row of a table
- * takes. Mantine's reset has one: it is kept to Mantine's own elements.
+ * A `*::before` rule makes Chromium compute two extra styles for every element, which is a third of the time to
+ * render a table row. This limits the rule in Mantine's reset to Mantine's elements.
  */
-const pseudoElementsOfMantine = {
+const scopeMantineReset = {
   name: 'pseudo-elements-of-mantine',
   enforce: 'pre' as const,
   transform: (css: string, id: string) =>
@@ -46,7 +46,7 @@ const windowIcon: Plugin = {
     this.emitFile({
       type: 'asset',
       fileName: 'icon.png',
-      source: readFileSync(at('build/icons/256x256.png')),
+      source: readFileSync(fromRoot('build/icons/256x256.png')),
     })
   },
 }
@@ -54,15 +54,15 @@ const windowIcon: Plugin = {
 /** Also served by `npm run dev`. */
 export const renderer = {
   root: 'src/renderer',
-  plugins: [react(), baseAtRoot, pseudoElementsOfMantine, windowIcon, manualPlugin(at('.'))],
-  resolve: { alias: [{ find: /^zod$/, replacement: at('src/renderer/api/withoutEval.ts') }] },
+  plugins: [react(), baseAtRoot, scopeMantineReset, windowIcon, manualPlugin(fromRoot('.'))],
+  resolve: { alias: [{ find: /^zod$/, replacement: fromRoot('src/renderer/api/withoutEval.ts') }] },
   build: {
     minify: true,
     license: { fileName: 'licenses.md' },
-    outDir: at('out/renderer'),
+    outDir: fromRoot('out/renderer'),
     emptyOutDir: true,
     rollupOptions: {
-      input: at('src/renderer/index.html'),
+      input: fromRoot('src/renderer/index.html'),
       // Everything that the first page needs is one file instead of 50: each request occupies the main process during startup.
       output: { codeSplitting: { groups: [{ name: 'startup', tags: ['$initial' as const] }] } },
     },
@@ -70,9 +70,9 @@ export const renderer = {
 }
 
 export const threads = {
-  historyWorker: at('src/main/features/metrics/history/worker.ts'),
-  loadWorker: at('src/main/core/compose/loadWorker.ts'),
-  ageWorker: at('src/main/features/backups/ageWorker.ts'),
+  historyWorker: fromRoot('src/main/features/metrics/history/worker.ts'),
+  loadWorker: fromRoot('src/main/core/compose/loadWorker.ts'),
+  ageWorker: fromRoot('src/main/features/backups/ageWorker.ts'),
 }
 
 export default defineConfig({
@@ -85,12 +85,12 @@ export default defineConfig({
       externalizeDeps: false,
       license: { fileName: 'licenses.md' },
       rollupOptions: {
-        // Natively built parts of ssh2, which does without them.
+        // ssh2's native addons are optional.
         external: [/\.node$/],
         input: {
-          cli: at('src/cli/index.ts'),
-          index: at('src/main/index.ts'),
-          headless: at('src/main/headless.ts'),
+          cli: fromRoot('src/cli/index.ts'),
+          index: fromRoot('src/main/index.ts'),
+          headless: fromRoot('src/main/headless.ts'),
           ...threads,
         },
         output: { format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name]-[hash].js' },
@@ -102,7 +102,7 @@ export default defineConfig({
       minify: true,
       outDir: 'out/preload',
       rollupOptions: {
-        input: { index: at('src/preload/index.ts') },
+        input: { index: fromRoot('src/preload/index.ts') },
         output: { format: 'cjs', entryFileNames: '[name].cjs' },
       },
     },

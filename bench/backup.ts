@@ -7,9 +7,9 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { LabApp } from '../src/testing/lab/labApp.ts'
-import { connectedApp } from './parts/connectedApp.ts'
-import { findLab, type LabInUse } from './parts/findLab.ts'
-import { figuresOf, table } from './parts/figures.ts'
+import { connectedApp } from './helpers/connectedApp.ts'
+import { findLab, type BenchLab } from './helpers/findLab.ts'
+import { computeStats, formatTable } from './helpers/stats.ts'
 
 const volume = 'bench-backup'
 const volumePath = `/var/lib/docker/volumes/${volume}/_data`
@@ -24,7 +24,7 @@ interface Method {
   backUp(): Promise<void>
 }
 
-/** @param rounds how often each method backs up (default 3) */
+/** @param rounds backups per method (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const lab = await findLab(1)
   const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
@@ -37,7 +37,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   const connected = await connectedApp(lab)
   try {
     const bytes = megabytes * 1e6
-    // Half of it can be compressed, as text can.
+    // Half of the data is compressible text.
     onNode(`docker pull --quiet registry.lab:5000/web:1.0
       docker volume create ${volume}
       cd ${volumePath}
@@ -61,10 +61,10 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     onNode('tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
     const limited = await measure([baseline, app], rounds).finally(() => onNode('tc qdisc del dev eth0 root'))
     const text = [
-      `# Backup of a volume of ${megabytes} MB over SSH, into a folder`,
+      `# Backup of a ${megabytes} MB volume over SSH to a folder`,
       '',
       `Medians of ${rounds} rounds; half of the data is random, half is text of random digits.`,
-      `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}) for the node, its SSH server and Swarmdeck; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+      `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}) for the node, its SSH server and Swarmdeck; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
       'Swarmdeck runs `docker cp | zstd -1` on the node, then verifies the stream and computes its SHA-256.',
       "Memory is the largest growth of Swarmdeck's resident set during a backup.",
       '',
@@ -106,9 +106,9 @@ async function measure(methods: readonly Method[], rounds: number): Promise<stri
       result.times.push(performance.now() - start)
       result.stored = sizeOf(folder)
     }
-  const baseline = figuresOf(results[0]!.times).median
+  const baseline = computeStats(results[0]!.times).median
   const rows = results.map(({ method, times, stored, memory }) => {
-    const { median } = figuresOf(times)
+    const { median } = computeStats(times)
     return [
       method.name,
       `${(median / 1000).toFixed(1)} s`,
@@ -118,7 +118,7 @@ async function measure(methods: readonly Method[], rounds: number): Promise<stri
       method.isApp ? `${(memory / 1e6).toFixed(0)} MB` : '',
     ]
   })
-  return table(['', 'time', 'ratio', 'speed', 'stored', 'memory'], rows)
+  return formatTable(['', 'time', 'ratio', 'speed', 'stored', 'memory'], rows)
 }
 
 const sizeOf = (folder: string): number =>
@@ -144,7 +144,7 @@ async function appMethod(
     isApp: true,
     async backUp() {
       const sources = [{ kind: 'volume', volume, node: 'node1' } as const]
-      const { state, detail } = await connected.ended(
+      const { state, detail } = await connected.runToEnd(
         { kind: 'backup.create', sources, destination },
         900_000,
       )
@@ -153,7 +153,7 @@ async function appMethod(
   }
 }
 
-function sshMethod(name: string, command: string, lab: LabInUse, parent: string): Method {
+function sshMethod(name: string, command: string, lab: BenchLab, parent: string): Method {
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
   const ssh = `ssh -i ${lab.folder}/id_ed25519 ${options.map((each) => `-o ${each}`).join(' ')} root@${lab.net}.11`
   const folder = join(parent, 'ssh')

@@ -1,48 +1,48 @@
-// How soon the pages of a large swarm answer, in a real Chromium: 1,000 and 10,000 services of the demo engine in one run. Engine and
-// application are processes of their own. PAGES_SERVICES=N measures one size and keeps no result; PAGES_PROFILES=FOLDER puts a CPU
-// profile of each step there.
+// Measures page response times in Chromium with 1,000 and 10,000 services. The demo engine and Swarmdeck run
+// in separate processes. PAGES_SERVICES=N measures one size and does not save the results.
+// PAGES_PROFILES=FOLDER saves a CPU profile of each step.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../e2e/chromium.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { token } from '../src/testing/server/webHostFixture.ts'
-import { openWebSocketWire } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { table } from './parts/figures.ts'
-import { machine, servicesPerNode, sizes, startLargeSwarm } from './parts/largeSwarm.ts'
-import { timePages, type StepTimes } from './parts/pageTimes.ts'
+import { formatTable } from './helpers/stats.ts'
+import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './helpers/largeSwarm.ts'
+import { timePages, type StepTimes } from './helpers/pageTimes.ts'
 
 const viewport = { width: 1440, height: 900 } as const
 
-/** @param rounds how often each step is taken (default 7) */
+/** @param rounds repetitions of each step (default 7) */
 export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> {
   const executablePath = findChromium()
-  if (executablePath === null) throw new Error('No Chromium was found. CHROMIUM_PATH names one.')
+  if (executablePath === null) throw new Error('Chromium was not found. Set CHROMIUM_PATH to its executable.')
   await ensureBuilt()
-  const wanted = process.env['PAGES_SERVICES']
-  const measured = new Map<number, ReadonlyMap<string, StepTimes>>()
+  const requestedSize = process.env['PAGES_SERVICES']
+  const results = new Map<number, ReadonlyMap<string, StepTimes>>()
   const browser = await chromium.launch({ executablePath, args: chromiumFlags })
   const version = browser.version()
   try {
-    for (const services of wanted === undefined ? sizes : [Number(wanted)]) {
+    for (const services of requestedSize === undefined ? SERVICE_COUNTS : [Number(requestedSize)]) {
       const page = await browser.newPage({ viewport, reducedMotion: 'reduce' })
       const pages = join(import.meta.dirname, '..', 'out', 'renderer')
       const swarm = await startLargeSwarm({ services, pages })
-      const ending = new AbortController()
+      const controller = new AbortController()
       try {
-        const wire = await openWebSocketWire(token, ending.signal, swarm.address)
-        const client = createClient(contract, wire)
-        const { id } = await client.connections.openDemo({ nodes: services / servicesPerNode, services })
+        const transport = await openWebSocketTransport(token, controller.signal, swarm.address)
+        const client = createClient(contract, transport)
+        const { id } = await client.connections.openDemo({ nodes: services / SERVICES_PER_NODE, services })
         await page.goto(`${swarm.address}#token=${token}`)
         const profiles = process.env['PAGES_PROFILES'] ?? null
-        measured.set(
+        results.set(
           services,
-          await timePages(page, { cluster: `${swarm.address}#/c/${id}`, rounds, profiles }),
+          await timePages(page, { clusterUrl: `${swarm.address}#/c/${id}`, rounds, profileDir: profiles }),
         )
       } finally {
-        ending.abort()
+        controller.abort()
         await page.close()
         await swarm.close()
       }
@@ -50,25 +50,25 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
   } finally {
     await browser.close()
   }
-  const text = report(measured, rounds, version)
+  const text = report(results, rounds, version)
   console.log(text)
-  if (wanted !== undefined) return
+  if (requestedSize !== undefined) return
   const folder = join(import.meta.dirname, 'results')
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'pages.md'), text)
 }
 
 function report(
-  measured: ReadonlyMap<number, ReadonlyMap<string, StepTimes>>,
+  results: ReadonlyMap<number, ReadonlyMap<string, StepTimes>>,
   rounds: number,
   version: string,
 ): string {
-  const all = [...measured]
+  const all = [...results]
   const head = ['', ...all.flatMap(([services]) => [`${services} services`, 'p95', 'first'])]
   const rows = [...(all[0]?.[1].keys() ?? [])].map((step) => [
     step,
-    ...all.flatMap(([, figures]) => {
-      const { median = NaN, p95 = NaN, first } = figures.get(step) ?? {}
+    ...all.flatMap(([, times]) => {
+      const { median = NaN, p95 = NaN, first } = times.get(step) ?? {}
       return [
         `${median.toFixed(0)} ms`,
         `${p95.toFixed(0)} ms`,
@@ -76,12 +76,12 @@ function report(
       ]
     }),
   ])
-  return `# The pages of a large swarm
+  return `# Page response times in a large swarm
 
-${table(head, rows)}
+${formatTable(head, rows)}
 
-From the click or key to the frame that shows what it asked for; ${rounds} rounds, their median and 95th percentile, and before them the first time, when nothing is worked out or compiled yet. While scrolling: from frame to frame, at 1,000 and 4,000 pixels a second, in turn with a page of plain text. The demo engine with a node for ${servicesPerNode} services (at the lowest priority), browser host and Chromium without a GPU on the same machine.
+Time from a click or key press to the frame that shows the result: median and 95th percentile of ${rounds} rounds. "First" is an earlier round in which nothing is cached or compiled yet. Scrolling rows show the time between frames at 1,000 and 4,000 pixels per second, alternating with a page of plain text. The demo engine (one node per ${SERVICES_PER_NODE} services, lowest priority), the browser host and Chromium without a GPU run on the same machine.
 
-Command: \`npm run bench -- pages --rounds ${rounds}\`. ${machine(`, Chromium ${version}`)}
+Command: \`npm run bench -- pages --rounds ${rounds}\`. ${describeMachine(`, Chromium ${version}`)}
 `
 }

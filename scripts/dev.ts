@@ -1,5 +1,5 @@
-// `npm run dev [-- --port 7781 --data DIR]`: the browser host on the demo swarm, straight from the sources. Pages change in
-// the browser as they are edited; after a change in main the host restarts and the pages connect again.
+// `npm run dev [-- --port 7781 --data DIR]`: runs the browser host from source, with the demo swarm. Renderer changes
+// are hot-reloaded. A change in main restarts the host, and the page reconnects.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { createServer as createSocketServer } from 'node:net'
@@ -14,22 +14,22 @@ import { root } from './nodeVersion.mjs'
 const { values } = parseArgs({
   options: {
     port: { type: 'string', default: '7781' },
-    // A folder of its own: unfinished code must not touch the database that Swarmdeck is used with.
+    // A separate folder keeps unfinished code away from the developer's real database.
     data: { type: 'string', default: join(root, '.swarmdeck', 'dev') },
   },
 })
 const loopback = '127.0.0.1'
 const token = randomBytes(32).toString('base64url')
 const nonce = randomBytes(16).toString('base64')
-const hostPort = await freePort()
+const hostPort = await findFreePort()
 const host = `http://${loopback}:${hostPort}`
 
-/** Vite's own inline script needs a nonce; everything else stands under the page's policy as it is shipped. */
+/** Vite's inline script needs a nonce. The rest of the content security policy is the same as in production. */
 const allowNonce: Plugin = {
   name: 'allow-nonce',
   transformIndexHtml: (html) => html.replace("script-src 'self'", `script-src 'self' 'nonce-${nonce}'`),
 }
-const pages = await createServer({
+const viteServer = await createServer({
   ...renderer,
   configFile: false,
   root: join(root, 'src', 'renderer'),
@@ -39,18 +39,18 @@ const pages = await createServer({
   server: {
     host: loopback,
     port: Number(values.port),
-    // Sources of pages lie in a folder api, too: they have a dot in their names.
+    // The renderer's source also has an `api` folder. Its paths contain a dot, so they are not proxied.
     proxy: {
       '/wire': { target: host, ws: true },
       '^/(api|metrics)(/[^.]*)?$': { target: host },
     },
   },
 })
-await pages.listen()
-const address = pages.httpServer?.address()
+await viteServer.listen()
+const address = viteServer.httpServer?.address()
 const pagePort = typeof address === 'object' ? address?.port : undefined
 
-const program = spawn(
+const hostProcess = spawn(
   process.execPath,
   [
     '--watch',
@@ -64,28 +64,28 @@ const program = spawn(
   { env: { ...process.env, ...endingWithParent }, stdio: ['ignore', 'pipe', 'inherit'] },
 )
 let starts = 0
-createInterface({ input: program.stdout }).on('line', (line) => {
+createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   if (!line.startsWith('Swarmdeck is ready at')) return
   starts += 1
   if (starts > 1) console.log('The host has restarted.')
-  else void tellAddress()
+  else void printUrl()
 })
 
-/** The host says by a redirect which page a visit begins with. */
-async function tellAddress(): Promise<void> {
+/** The host's redirect gives the start page. */
+async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
-  const place = headers.get('location') ?? '/'
-  console.log(`Swarmdeck is ready at http://${loopback}:${pagePort}${place}#token=${token}`)
+  const route = headers.get('location') ?? '/'
+  console.log(`Swarmdeck is ready at http://${loopback}:${pagePort}${route}#token=${token}`)
 }
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => {
-    program.kill('SIGTERM')
-    void pages.close()
+    hostProcess.kill('SIGTERM')
+    void viteServer.close()
   })
 }
-program.on('exit', (code) => process.exit(code ?? 0))
+hostProcess.on('exit', (code) => process.exit(code ?? 0))
 
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createSocketServer().listen(0, loopback)
   await new Promise((resolve) => server.once('listening', resolve))
   const bound = server.address()

@@ -1,4 +1,4 @@
-// Builds the three bundles when they are missing or do not match the sources. Nothing goes to stdout: it may be piped.
+// Builds the three bundles if they are missing or out of date. Writes nothing to stdout, which may be piped.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -7,7 +7,7 @@ import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
 import { run } from './processes.ts'
 
-const products = [
+const outputFiles = [
   'out/main/cli.js',
   'out/main/index.js',
   'out/main/headless.js',
@@ -16,12 +16,12 @@ const products = [
 ]
 const stamp = 'out/.sources'
 
-/** Builds when needed; resolves to whether it did. Rejects with the builder's own words when it fails. */
+/** Resolves to true if a build was needed. Rejects with the build output if it fails. */
 export async function ensureBuilt(): Promise<boolean> {
-  return await alone(async () => {
+  return await withBuildLock(async () => {
     const sources = fingerprint(root)
     if (isFresh(root, sources)) return false
-    const progress = tellProgress()
+    const progress = showProgress()
     rmSync(join(root, stamp), { force: true })
     const builder = join(root, 'node_modules', 'electron-vite', 'bin', 'electron-vite.js')
     const { code, output } = await run(process.execPath, [builder, 'build'], {
@@ -35,24 +35,24 @@ export async function ensureBuilt(): Promise<boolean> {
   })
 }
 
-/** Names the bundle that is being built; on a terminal also the seconds since the start. */
-function tellProgress(): { read: (text: string) => void; end: () => void } {
-  const bundles = ['the program', 'the window’s bridge', 'the pages']
-  const begun = Date.now()
+/** Prints the current bundle and, on a terminal, the elapsed seconds. */
+function showProgress(): { read: (text: string) => void; end: () => void } {
+  const bundles = ['main process', 'preload script', 'user interface']
+  const startedAt = Date.now()
   const { isTTY } = process.stderr
   let built = 0
-  const tell = (): void => {
+  const print = (): void => {
     const step = `Building Swarmdeck, ${built + 1} of ${bundles.length}: ${bundles[built] ?? ''} …`
-    const seconds = Math.round((Date.now() - begun) / 1000)
+    const seconds = Math.round((Date.now() - startedAt) / 1000)
     process.stderr.write(isTTY ? `\r\x1b[K${step} ${seconds} s` : `${step}\n`)
   }
-  tell()
-  const clock = isTTY ? setInterval(tell, 1000) : undefined
+  print()
+  const clock = isTTY ? setInterval(print, 1000) : undefined
   return {
     read: (text) => {
       if (!text.includes('built in') || built === bundles.length - 1) return
       built += 1
-      tell()
+      print()
     },
     end: () => {
       clearInterval(clock)
@@ -61,8 +61,8 @@ function tellProgress(): { read: (text: string) => void; end: () => void } {
   }
 }
 
-/** As `ensureBuilt` for a program about to start: says what went wrong and ends with code 1. */
-export async function builtOrExit(): Promise<void> {
+/** Like `ensureBuilt`, but prints the error and exits with code 1. */
+export async function buildOrExit(): Promise<void> {
   try {
     await ensureBuilt()
   } catch (error) {
@@ -73,11 +73,11 @@ export async function builtOrExit(): Promise<void> {
 
 /** Whether the bundles in `folder` were made from exactly these sources. */
 export function isFresh(folder: string, sources: string): boolean {
-  if (![...products, stamp].every((each) => existsSync(join(folder, each)))) return false
+  if (![...outputFiles, stamp].every((each) => existsSync(join(folder, each)))) return false
   return readFileSync(join(folder, stamp), 'utf8') === sources
 }
 
-/** One hash over all that the bundles are made from: content, not times, because a checkout renews those. */
+/** Hashes all build inputs by content, because a Git checkout changes modification times. */
 export function fingerprint(folder: string): string {
   const hash = createHash('sha256')
   for (const file of [
@@ -108,12 +108,12 @@ const filesIn = (folder: string, subfolder: string): string[] =>
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
     .sort()
 
-/** Two builds at once would empty each other's folder: the second waits, unless the first one is dead. */
-async function alone<T>(work: () => Promise<T>): Promise<T> {
+/** Concurrent builds would delete each other's output. A lock held by a dead process is removed. */
+async function withBuildLock<T>(work: () => Promise<T>): Promise<T> {
   const folder = join(root, 'node_modules', '.cache')
   const lock = join(folder, 'swarmdeck-build.pid')
   mkdirSync(folder, { recursive: true })
-  while (!takes(lock)) {
+  while (!tryLock(lock)) {
     if (isHeld(lock)) await pause(200)
     else rmSync(lock, { force: true })
   }
@@ -124,7 +124,7 @@ async function alone<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-function takes(lock: string): boolean {
+function tryLock(lock: string): boolean {
   try {
     writeFileSync(lock, String(process.pid), { flag: 'wx' })
     return true

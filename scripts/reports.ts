@@ -1,5 +1,4 @@
-// What vitest and Playwright write for machines, read as one: how many tests passed, which failed and why, and how long
-// each file took.
+// Parses the JSON reports of Vitest and Playwright into one format: counts, failures and the duration of each file.
 import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
@@ -14,7 +13,7 @@ export interface Counts {
 export interface Failure {
   readonly name: string
   readonly message: string
-  /** When the test began, in milliseconds since 1970. */
+  /** The test's start time, in Unix milliseconds. */
   readonly at: number
 }
 export interface FileTime {
@@ -27,8 +26,8 @@ export interface Report {
   readonly files: readonly FileTime[]
 }
 
-export const none: Counts = { passed: 0, failed: 0, skipped: 0 }
-const nothing: Report = { counts: none, failures: [], files: [] }
+export const zeroCounts: Counts = { passed: 0, failed: 0, skipped: 0 }
+const emptyReport: Report = { counts: zeroCounts, failures: [], files: [] }
 
 const vitestReport = z
   .object({
@@ -155,53 +154,50 @@ const playwrightReport = z
 export const parseReport = (report: unknown): Report =>
   z.union([vitestReport, playwrightReport]).parse(report)
 
-/**
- * The report that a runner wrote before it ended with `code`. One that ended badly has failed, also when its report does not say
- * so or cannot be read.
- */
+/** Reads a runner's report. A nonzero exit code counts as a failure, even if the report is unreadable or lists none. */
 export function readReport(path: string, code: number): Report {
-  let report = nothing
+  let report = emptyReport
   try {
     if (existsSync(path)) report = parseReport(JSON.parse(readFileSync(path, 'utf8')))
   } catch {
-    // Cut off in the middle: the exit code tells.
+    // The report is truncated, so only the exit code counts.
   }
-  return { ...report, counts: judge(code, report.counts) }
+  return { ...report, counts: applyExitCode(code, report.counts) }
 }
 
-export const judge = (code: number, counts: Counts): Counts =>
+export const applyExitCode = (code: number, counts: Counts): Counts =>
   code !== 0 && counts.failed === 0 ? { ...counts, failed: 1 } : counts
 
-export const add = (a: Counts, b: Counts): Counts => ({
+export const addCounts = (a: Counts, b: Counts): Counts => ({
   passed: a.passed + b.passed,
   failed: a.failed + b.failed,
   skipped: a.skipped + b.skipped,
 })
 
-/** `N passed, N failed`, and `, N skipped` where any was: the last line of a run, which scripts read. */
-export const closingLine = ({ passed, failed, skipped }: Counts): string =>
+/** The last line of a run, which scripts parse: `N passed, N failed`, plus `, N skipped` if any were skipped. */
+export const formatSummary = ({ passed, failed, skipped }: Counts): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 
-/** Output that does not end with a closing line counts as one failure. */
-export function parseClosingLine(output: string): Counts {
+/** Output that does not end with a summary line counts as one failure. */
+export function parseSummary(output: string): Counts {
   const [, passed = 0, failed = 1, skipped = 0] =
     /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/.exec(output) ?? []
   return { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) }
 }
 
-export function slowest(files: readonly FileTime[], most = 10): string {
+export function formatSlowestFiles(files: readonly FileTime[], limit = 10): string {
   const sorted = files.filter(({ seconds }) => seconds > 0).toSorted((a, b) => b.seconds - a.seconds)
   const lines = sorted
-    .slice(0, most)
+    .slice(0, limit)
     .map(({ file, seconds }) => `  ${seconds.toFixed(1).padStart(6)} s  ${file}`)
   return lines.length === 0 ? '' : ['slowest test files:', ...lines].join('\n')
 }
 
 /** One failure often causes those after it, so they are listed by time, each with the first lines of its message. */
-export function inOrder(failures: readonly Failure[], most = 8): string {
+export function formatFailures(failures: readonly Failure[], limit = 8): string {
   if (failures.length === 0) return ''
   const sorted = failures.toSorted((a, b) => a.at - b.at)
-  const lines = sorted.slice(0, most).flatMap(({ name, message, at }) => [
+  const lines = sorted.slice(0, limit).flatMap(({ name, message, at }) => [
     `  ${new Date(at).toISOString().slice(11, 19)} ${name}`,
     ...stripVTControlCharacters(message)
       .split('\n')
@@ -209,6 +205,6 @@ export function inOrder(failures: readonly Failure[], most = 8): string {
       .slice(0, 12)
       .map((line) => `      ${line.slice(0, 300)}`),
   ])
-  const more = sorted.length > most ? [`  and ${sorted.length - most} more`] : []
-  return ['failed, the first one first:', ...lines, ...more].join('\n')
+  const more = sorted.length > limit ? [`  and ${sorted.length - limit} more`] : []
+  return ['failures, earliest first:', ...lines, ...more].join('\n')
 }

@@ -2,13 +2,13 @@
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
-import { judge, parseClosingLine } from './reports.ts'
+import { applyExitCode, parseSummary } from './reports.ts'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
 import { type Outcome, playwright, vitest } from './testRunners.ts'
 
-/** The supported Docker Engines and the Debian releases that ship them. The first is the machine's own. */
+/** The supported Docker Engines and the Debian releases that ship them. The first is installed on this computer. */
 export const engines = [
   { version: '20.10', suite: '' },
   { version: '26.1', suite: 'trixie' },
@@ -48,11 +48,16 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
   }
 }
 
-/** The tests tagged `core`. Files that start their own labs are left out, because they would not use this engine. */
-export const engineJobs = (run: TestRun, engine: Engine): TestJob[] =>
-  filesTagged('core')
+/**
+ * The tests tagged `core`, and the REST workflows. Files that start their own labs are left out, because they would not
+ * use this engine.
+ */
+export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
+  ...filesTagged('core')
     .filter((file) => requirementsOf(file, readSource(file)).lab === 'provided')
-    .map((file) => fileJob(run, file, { tag: 'core', engine }))
+    .map((file) => fileJob(run, file, { tag: 'core', engine })),
+  fileJob(run, 'src/main/server/rest/workflows.lab.ts', { engine }),
+]
 
 export const packageJob = (run: TestRun): TestJob => ({
   name: 'package',
@@ -69,7 +74,7 @@ async function runScript(script: string): Promise<Outcome> {
   const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', script], {
     cwd: root,
   })
-  return { counts: judge(code, parseClosingLine(stdout)), output }
+  return { counts: applyExitCode(code, parseSummary(stdout)), output }
 }
 
 let displayFree: Promise<unknown> = Promise.resolve()

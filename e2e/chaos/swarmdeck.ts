@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { ActionInput } from '../../src/shared/actions/index.ts'
-import { type BrowserHost, type Folders, logFile, startBrowserHost } from '../fixtures/host.ts'
+import { type BrowserHost, type Folders, readLogFile, startBrowserHost } from '../fixtures/host.ts'
 import { type Lab, MANAGER, NODES, retry } from './lab.ts'
 
 export const DESTINATION = 'disk'
@@ -56,7 +56,7 @@ export class Swarmdeck {
   }
 
   log(): string {
-    return logFile(this.#folders)
+    return readLogFile(this.#folders)
   }
 
   /** The first start: trusts the lab's hosts, and adds the cluster and the destination. */
@@ -88,7 +88,7 @@ export class Swarmdeck {
     await retry(async () => {
       const { success, error, unreached } = await this.#request('GET', '/api/swarm/volumes')
       if (!success || unreached.length > 0)
-        throw new Error(`Swarmdeck does not reach every node: ${error || JSON.stringify(unreached)}`)
+        throw new Error(`Swarmdeck cannot reach every node: ${error || JSON.stringify(unreached)}`)
     })
   }
 
@@ -99,7 +99,7 @@ export class Swarmdeck {
     return data
   }
 
-  /** Runs an action to its end. The test never sends `acceptDataLoss`. */
+  /** Runs an action to completion. The test never sends `acceptDataLoss`. */
   act(action: ActionInput): Promise<Outcome> {
     return this.change('POST', `/api/actions?wait=${OPERATION_TIMEOUT_S}`, action)
   }

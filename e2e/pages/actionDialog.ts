@@ -1,17 +1,16 @@
-// The question before a change: what follows from it, the field where there is one, the docker command, the button.
+// The confirmation dialog for an action.
 import { type Locator, type Page, expect } from '@playwright/test'
 
 export class ActionDialog {
   readonly root: Locator
   readonly title: Locator
   readonly consequences: Locator
-  /** The docker command lines that would do the same. */
+  /** The equivalent Docker commands. */
   readonly commands: Locator
   readonly cancel: Locator
-  /** What was refused, and why. */
-  readonly refusal: Locator
-  readonly lookAgain: Locator
-  /** The name to type where there is no way back. */
+  readonly error: Locator
+  readonly recheck: Locator
+  /** The field for typing the name to confirm an irreversible action. */
   readonly typedName: Locator
 
   constructor(page: Page) {
@@ -20,8 +19,8 @@ export class ActionDialog {
     this.consequences = this.root.getByRole('listitem')
     this.commands = this.root.getByRole('group', { name: 'Docker command' }).getByRole('code')
     this.cancel = this.root.getByRole('button', { name: 'Cancel' })
-    this.refusal = this.root.getByRole('alert')
-    this.lookAgain = this.root.getByRole('button', { name: 'Look again' })
+    this.error = this.root.getByRole('alert')
+    this.recheck = this.root.getByRole('button', { name: 'Check again' })
     this.typedName = this.root.getByRole('textbox', { name: /^Type .* to confirm$/ })
   }
 
@@ -29,13 +28,13 @@ export class ActionDialog {
     return this.root.getByRole('textbox', { name, exact: true })
   }
 
-  verb(name: string): Locator {
+  button(name: string): Locator {
     return this.root.getByRole('button', { name, exact: true })
   }
 
-  /** Presses the button with the verb and waits until the engine has accepted it. */
+  /** Clicks the confirm button and waits until the action has been accepted. */
   async confirm(name: string): Promise<void> {
-    await this.verb(name).click()
+    await this.button(name).click()
     await expect(this.root).toBeHidden()
   }
 }

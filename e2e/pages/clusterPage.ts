@@ -1,5 +1,4 @@
-// The Cluster page: the lines that let machines join, the settings, autolock; and the pages of an engine without a swarm
-// to show.
+// The Cluster page, with its join commands and autolock setting.
 import { type Locator, expect } from '@playwright/test'
 import { ActionDialog } from './actionDialog.ts'
 import type { Screen } from './cluster.ts'
@@ -13,26 +12,26 @@ export class ClusterPage {
     this.dialog = new ActionDialog(screen.page)
   }
 
-  joinLine(role: 'worker' | 'manager'): JoinLine {
+  joinCommand(role: 'worker' | 'manager'): JoinCommand {
     const name = role === 'worker' ? 'Worker' : 'Manager'
-    return new JoinLine(this.#screen.main.getByRole('group', { name: `${name} join line` }), role)
+    return new JoinCommand(this.#screen.main.getByRole('group', { name: `${name} join command` }), role)
   }
 
   get autolock(): Locator {
     return this.#screen.main.getByRole('switch', { name: 'Autolock' })
   }
 
-  /** Presses the switch where a mouse does: on its track. */
-  async turnAutolock(): Promise<void> {
+  /** Clicks the switch's track, because the input itself is hidden. */
+  async toggleAutolock(): Promise<void> {
     await this.#screen.region('Autolock').locator('label').click()
   }
 
-  /** The key in the dialog that shows it. */
+  /** The unlock key in the open dialog. */
   get key(): Locator {
     return this.#screen.dialog.getByText(/^SWMKEY-1-/)
   }
 
-  /** What the last copy put on the clipboard, pasted where it leaves no trace. */
+  /** Reads the clipboard by pasting into the command palette, which has no side effects. */
   async clipboard(): Promise<string> {
     const { page } = this.#screen
     await page.keyboard.press('Control+k')
@@ -45,7 +44,7 @@ export class ClusterPage {
   }
 }
 
-export class JoinLine {
+export class JoinCommand {
   readonly text: Locator
   readonly show: Locator
   readonly hide: Locator
@@ -57,7 +56,7 @@ export class JoinLine {
     this.text = root.locator('pre')
     this.show = button(`Show the ${role} token`)
     this.hide = button(`Hide the ${role} token`)
-    this.copy = button(`Copy line for ${role}s`)
+    this.copy = button(`Copy for ${role}s`)
     this.rotate = button(`Rotate the ${role} token…`)
   }
 }

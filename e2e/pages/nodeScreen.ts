@@ -1,4 +1,4 @@
-// The page of one node: its menu, and the link to its machine.
+// A node's detail page: its actions menu and its direct connection.
 import type { Locator } from '@playwright/test'
 import type { Screen } from './cluster.ts'
 
@@ -6,20 +6,20 @@ export class NodeScreen {
   readonly #screen: Screen
   readonly #hostname: string
   readonly title: Locator
-  /** The part of the Machine tab about the link. */
-  readonly link: Locator
-  /** How the link stands, as in `Ready`. */
+  /** The panel about the connection to the node. */
+  readonly connection: Locator
+  /** The connection status, such as `Ready`. */
   readonly state: Locator
 
   constructor(screen: Screen, hostname: string) {
     this.#screen = screen
     this.#hostname = hostname
     this.title = screen.title
-    this.link = screen.region('Link to this node')
-    this.state = this.link.getByRole('status')
+    this.connection = screen.region('Connection to this node')
+    this.state = this.connection.getByRole('status')
   }
 
-  /** What the head leaves to the menu, as in `Remove…`. */
+  /** Selects an item, such as `Remove…`, from the actions menu. */
   async choose(item: string): Promise<void> {
     await this.#screen.button(`More actions on ${this.#hostname}`).click()
     await this.#screen.page.getByRole('menuitem', { name: item }).click()

@@ -1,4 +1,4 @@
-// The panel of Compose projects, on the page of an engine that is in no swarm.
+// The Compose projects panel of a Docker host that is not in a swarm.
 import type { Locator, Page } from '@playwright/test'
 
 export class Projects {
@@ -12,7 +12,6 @@ export class Projects {
     this.output = this.panel.getByLabel('Output')
   }
 
-  /** The table of a project's containers. */
   containers(project: string): Locator {
     return this.panel.getByRole('table', { name: `Containers of ${project}` })
   }
@@ -25,15 +24,15 @@ export class Projects {
     await this.panel.getByRole('button', { name: `Take ${project} down…` }).click()
   }
 
-  async from(kind: 'Text' | 'Files' | 'Folder' | 'Git'): Promise<void> {
+  async selectSource(kind: 'Text' | 'Files' | 'Folder' | 'Git'): Promise<void> {
     await this.dialog.getByText(kind, { exact: true }).click()
   }
 
-  async look(): Promise<void> {
-    await this.dialog.getByRole('button', { name: 'Look what happens' }).click()
+  async preview(): Promise<void> {
+    await this.dialog.getByRole('button', { name: 'Preview' }).click()
   }
 
-  async confirm(verb: string): Promise<void> {
-    await this.dialog.getByRole('button', { name: verb, exact: true }).click()
+  async confirm(label: string): Promise<void> {
+    await this.dialog.getByRole('button', { name: label, exact: true }).click()
   }
 }

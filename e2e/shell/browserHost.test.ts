@@ -1,4 +1,4 @@
-// The built browser host as a process: its one line, its plain errors, its end, and its own answers over HTTP.
+// Runs the built browser host as a process, to test its startup, errors, HTTP responses and shutdown.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ afterAll(() => {
 beforeAll(async () => {
   await ensureBuilt()
 }, 120_000)
-// Each test starts whole processes, on machines that may be busy.
+// Each test starts real processes, which is slow on a busy computer.
 vi.setConfig({ testTimeout: 30_000 })
 
 function start(...args: string[]) {
@@ -26,42 +26,42 @@ function start(...args: string[]) {
     env: { ...process.env, HOME: dataDir, NODE_OPTIONS: '--disable-warning=ExperimentalWarning' },
   })
   children.push(child)
-  const said = { out: '', err: '' }
-  child.stdout.on('data', (piece: Buffer) => (said.out += piece.toString()))
-  child.stderr.on('data', (piece: Buffer) => (said.err += piece.toString()))
-  const ended = new Promise<number | null>((resolve) => child.on('exit', resolve))
+  const output = { out: '', err: '' }
+  child.stdout.on('data', (chunk: Buffer) => (output.out += chunk.toString()))
+  child.stderr.on('data', (chunk: Buffer) => (output.err += chunk.toString()))
+  const exited = new Promise<number | null>((resolve) => child.on('exit', resolve))
   const ready = async (): Promise<string> => {
-    while (!said.out.includes('\n') && child.exitCode === null) {
+    while (!output.out.includes('\n') && child.exitCode === null) {
       await new Promise((resolve) => setTimeout(resolve, 20))
     }
-    return said.out
+    return output.out
   }
-  return { child, dataDir, said, ended, ready }
+  return { child, dataDir, said: output, ended: exited, ready }
 }
 
 const line = /^Swarmdeck is ready at (http:\/\/127\.0\.0\.1:\d+\/)#token=([\w.~-]+)\n$/
 
 describe('the browser host', () => {
-  it('says one line when ready, answers those with its token, and ends within 2 s of SIGTERM', async () => {
+  it('prints one line when ready, requires its token, and exits within 2 s of SIGTERM', async () => {
     const host = start('--port', '0')
     const [, address, token] = line.exec(await host.ready()) ?? []
     expect([address, host.said]).toEqual([expect.any(String), { out: expect.stringMatching(line), err: '' }])
 
-    const asked = { headers: { authorization: `Bearer ${token}` } }
-    const list = await fetch(`${address}api/connections`, asked)
+    const authorized = { headers: { authorization: `Bearer ${token}` } }
+    const list = await fetch(`${address}api/connections`, authorized)
     expect(await list.json()).toEqual({ success: true, data: [], count: 0 })
     expect((await fetch(`${address}api/connections`)).status).toBe(401)
     expect(await (await fetch(`${address}c/prod/nodes`)).text()).toContain('<div id="root">')
-    expect((await fetch(`${address}metrics`, asked)).status).toBe(200)
+    expect((await fetch(`${address}metrics`, authorized)).status).toBe(200)
 
-    const began = Date.now()
+    const startedAt = Date.now()
     host.child.kill('SIGTERM')
     expect(await host.ended).toBe(0)
-    expect(Date.now() - began).toBeLessThan(2000)
+    expect(Date.now() - startedAt).toBeLessThan(2000)
     expect(host.said.out).toMatch(line)
   })
 
-  it('writes into its data folder only, and no token into its log', async () => {
+  it('writes only to its data folder, and does not log the token', async () => {
     const host = start('--port', '0', '--token', 'a-token-that-nobody-guesses')
     await host.ready()
     host.child.kill('SIGTERM')
@@ -70,7 +70,7 @@ describe('the browser host', () => {
     expect(readdirSync(host.dataDir).every((name) => name.startsWith('swarmdeck.'))).toBe(true)
   })
 
-  it('keeps what is saved over a restart on the same folder', async () => {
+  it('keeps saved connections after a restart', async () => {
     const host = start('--port', '0', '--token', 'T')
     const [, address] = line.exec(await host.ready()) ?? []
     const headers = { authorization: 'Bearer T' }
@@ -88,20 +88,20 @@ describe('the browser host', () => {
     expect(await nodes.json()).toMatchObject({ success: false, code: expect.stringMatching(/^docker\./) })
   })
 
-  it('warns where it listens for more than this machine', async () => {
+  it('warns if it listens on a non-loopback address', async () => {
     const host = start('--port', '0', '--listen', '0.0.0.0')
     await host.ready()
-    expect(host.said.err).toMatch(/listening on 0\.0\.0\.0: whoever reaches this port/)
+    expect(host.said.err).toMatch(/listening on 0\.0\.0\.0: anyone who can reach this port/)
   })
 
-  it('says in one sentence why it cannot start', async () => {
+  it('prints a short error if it cannot start', async () => {
     const first = start('--port', '0')
     const [, address] = line.exec(await first.ready()) ?? []
     const taken = start('--port', new URL(address ?? '').port)
     expect(await taken.ended).toBe(1)
     expect(taken.said).toEqual({
       out: '',
-      err: 'swarmdeck: The port is taken. Choose another with --port, or 0 for any free one.\n',
+      err: 'swarmdeck: The port is already in use. Choose another with --port, or use --port 0 for any free port.\n',
     })
     for (const args of [['--port', 'x'], ['--nonsense'], ['--token', 'a b']]) {
       const wrong = start(...args)

@@ -1,7 +1,7 @@
-// Watch: what a rule finds rings the bell until it is muted.
+// Alert rules, the alert count in the header, and muting.
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('a rule rings the bell, and muting silences it', { tag: '@core' }, async ({ cluster }) => {
+test('a rule raises an alert, and muting clears the count', { tag: '@core' }, async ({ cluster }) => {
   const screen = await cluster.open('alerts')
   const { page } = screen
   await screen.button('New rule').click()
@@ -9,7 +9,7 @@ test('a rule rings the bell, and muting silences it', { tag: '@core' }, async ({
   await dialog.getByLabel('Name').fill('Any memory')
   await dialog.getByRole('combobox', { name: 'When' }).click()
   await page.getByRole('option', { name: 'Memory of a node' }).click()
-  await dialog.getByLabel('Over').fill('1')
+  await dialog.getByLabel('Threshold').fill('1')
   await dialog.getByLabel('For at least').fill('0')
   await dialog.getByRole('button', { name: 'Save rule' }).click()
   await expect(screen.main.getByRole('list', { name: 'Rules' })).toContainText(/Any memory.*1 ?%/)

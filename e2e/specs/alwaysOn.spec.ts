@@ -1,29 +1,29 @@
-// The window shows the always-on host: chosen in the settings, given a cluster, used, lost and found again.
+// The always-on host: connecting to it, moving a cluster to it, and reconnecting after an outage.
 import { join } from 'node:path'
 import { killService, removeService, startService } from '../../src/testing/lab/labService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
-import { AddressDialog } from '../pages/connectAddressDialog.ts'
-import { FirstContact } from '../pages/connectFirstContact.ts'
-import { Link } from '../pages/connectLink.ts'
+import { AddressDialog } from '../pages/addressDialog.ts'
+import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
+import { ConnectionStatus } from '../pages/connectionStatus.ts'
 
 const start = startService(join(import.meta.dirname, '../../out/main/headless.js'))
 
 test.afterEach(async ({ lab }) => void (await lab.exec('node2', 'sh', '-c', removeService)))
 
-test('the window works on the always-on host', { tag: '@lab' }, async ({ lab, swarmdeck }) => {
+test('the window can switch to the always-on host', { tag: '@lab' }, async ({ lab, swarmdeck }) => {
   test.slow()
   await lab.exec('node2', 'sh', '-c', start)
   await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
   const page = await swarmdeck.open('/settings')
   const button = (name: string) => page.getByRole('button', { name, exact: true })
-  const bar = page.getByRole('region', { name: 'Which Swarmdeck' })
+  const bar = page.getByRole('region', { name: 'Swarmdeck instance' })
 
   await button('Choose…').click()
   await expect(bar).toBeHidden()
   const login = { host: lab.address('node2'), user: 'root', keyPath: lab.key() }
   await new AddressDialog(page.getByRole('dialog')).ssh(login)
   await button('Connect').click()
-  const contact = new FirstContact(page)
+  const contact = new HostKeyDialog(page)
   await contact.paste(lab.fingerprint('node2'))
   await contact.accept()
   await expect(bar).toContainText('Swarmdeck on this computer')
@@ -41,16 +41,16 @@ test('the window works on the always-on host', { tag: '@lab' }, async ({ lab, sw
   await expect(rule).toBeVisible()
 
   await lab.exec('node2', 'sh', '-c', killService)
-  await expect(new Link(page).banner).toContainText('node2')
+  await expect(new ConnectionStatus(page).banner).toContainText('node2')
   await page.reload()
   await expect(page.getByRole('alert')).toContainText('sudo systemctl start swarmdeck')
   await lab.exec('node2', 'sh', '-c', start)
   await expect(rule).toBeVisible()
 
-  // Back where it was left; the rule is the host's alone.
+  // Switching back restores the last local page. The rule exists only on the host.
   await bar.getByRole('button', { name: 'Switch to this computer' }).click()
   await expect(page.getByRole('heading', { name: 'Always-on host' })).toBeVisible()
   await page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /^lab/ }).click()
   await page.getByRole('link', { name: 'Automation' }).click()
-  await expect(page.getByText('Nothing runs by itself yet')).toBeVisible()
+  await expect(page.getByText('No automation rules yet')).toBeVisible()
 })

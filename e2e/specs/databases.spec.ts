@@ -1,15 +1,16 @@
-// A database beside an app, on the demo swarm: added, and led from a change of image to raising its version.
+// Adding a database to an app and upgrading it, on the demo swarm.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(
-  'a database is added to an app, and a new major version is no plain update',
+  'adds a database to an app, and offers an upgrade for a new major version',
   { tag: '@core' },
   async ({ demo: screen }) => {
     const { page } = screen
     // The demo's sample rule would also cover the new database.
     await screen.goTo('automation')
     const backupRule = screen.main.getByRole('switch', { name: 'Run “Back up all data”' })
-    await backupRule.click({ force: true })
+    // The rows are reordered while the sample rules run, so a click at a position could hit another rule.
+    await backupRule.dispatchEvent('click')
     await expect(backupRule).not.toBeChecked()
     await screen.goTo('apps')
     await screen.table('Apps').row('shop_web').getByRole('link', { name: 'shop_web' }).click()
@@ -34,7 +35,7 @@ test(
     await panel.getByRole('link', { name: 'shop-web-postgres' }).click()
     await screen.button('Change image').click()
     await dialog.getByRole('textbox', { name: 'Image' }).fill('postgres:18.1')
-    await dialog.getByRole('button', { name: 'Raise version…' }).click()
+    await dialog.getByRole('button', { name: 'Upgrade…' }).click()
     await expect(page.getByRole('dialog', { name: /shop-web-postgres.*PostgreSQL 18/ })).toContainText(
       /shop_web.*stop/,
     )

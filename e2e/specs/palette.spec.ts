@@ -1,18 +1,18 @@
-// The command palette presses buttons of pages by their names: each must be there.
+// The command palette clicks page buttons by name, so each of those buttons must exist.
 import { pageButtons } from '../../src/renderer/features/palette/pageButtons.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 
 test.use({ hostArgs: ['--demo'] })
 
-test('finds the buttons of pages, and presses them', { tag: '@core' }, async ({ swarmdeck }) => {
+test('the palette finds and clicks page buttons', { tag: '@core' }, async ({ swarmdeck }) => {
   test.slow()
   const page = await swarmdeck.open()
   await expect(page).toHaveURL(/#\/c\//)
   const connectionId = decodeURIComponent(/#\/c\/([^/]+)/.exec(page.url())?.[1] ?? '')
-  for (const { label, page: place, press } of pageButtons) {
-    if (press === undefined) continue
+  for (const { label, page: place, buttonLabel } of pageButtons) {
+    if (buttonLabel === undefined) continue
     await page.evaluate((hash) => (location.hash = hash), place(connectionId))
-    const button = page.getByRole('main').getByRole('button', { name: press, exact: true })
+    const button = page.getByRole('main').getByRole('button', { name: buttonLabel, exact: true })
     await expect(button, label).toBeVisible()
   }
   await page.keyboard.press('Control+K')

@@ -1,4 +1,4 @@
-// A Compose file on a machine that is in no swarm, by its own Compose; the docker command line there is the oracle.
+// Compose projects on a server that is not in a swarm, verified with the Docker CLI.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../fixtures/machines.ts'
@@ -7,10 +7,10 @@ import { Projects } from '../pages/projects.ts'
 
 test.use({ hosts: { hosts: 1, more: { node2: 'sid' } } })
 
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 test(
-  'a project is started from a folder, seen, and taken down with its volumes',
+  'starts a project from a folder, lists it, and removes it with its volumes',
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(240_000)
@@ -35,19 +35,19 @@ test(
     const id = await swarmdeck.save({ name: 'alone', endpoint: machines.ssh('node2') })
     const { page } = await new Cluster(swarmdeck, id).open('overview')
     const projects = new Projects(page)
-    await expect(projects.panel).toContainText('docker compose 2', settled)
+    await expect(projects.panel).toContainText('docker compose 2', longTimeout)
 
     await projects.start()
-    await projects.dialog.getByLabel('Name of the project').fill('shop')
-    await projects.from('Folder')
+    await projects.dialog.getByLabel('Project name').fill('shop')
+    await projects.selectSource('Folder')
     await projects.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
-    await projects.look()
+    await projects.preview()
     await expect(projects.dialog).toContainText('3 files')
     await expect(projects.dialog).toContainText('docker compose -p shop up -d')
     await projects.confirm('Start shop')
 
-    await expect(projects.output).toContainText(/Container shop-web-1\s+Started/, settled)
-    await expect(projects.containers('shop').getByRole('row').nth(1)).toContainText('shop-web-1', settled)
+    await expect(projects.output).toContainText(/Container shop-web-1\s+Started/, longTimeout)
+    await expect(projects.containers('shop').getByRole('row').nth(1)).toContainText('shop-web-1', longTimeout)
     await expect(projects.panel).toContainText('1 of 1 running')
     expect(await cli('node2', 'exec', 'shop-web-1', 'sh', '-c', 'cat /conf/greeting; echo " $WORD"')).toBe(
       'hello secret-of-the-shop',
@@ -58,17 +58,17 @@ test(
     await projects.dialog.getByLabel('Remove its volumes too').check()
     await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
     await projects.confirm('Take shop down')
-    await expect(projects.panel).toContainText('None yet.', settled)
+    await expect(projects.panel).toContainText('No projects yet.', longTimeout)
     expect(await cli('node2', 'ps', '-aq')).toBe('')
     expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
 
-    // What Compose refuses is said with its own words, and leaves nothing.
+    // An invalid file shows Compose's error and leaves no containers.
     await projects.start()
-    await projects.dialog.getByLabel('Name of the project').fill('broken')
+    await projects.dialog.getByLabel('Project name').fill('broken')
     await projects.dialog.getByLabel('compose.yaml').fill('services:\n  web:\n    imagine: nginx\n')
-    await projects.look()
+    await projects.preview()
     await projects.confirm('Start broken')
-    await expect(projects.panel.getByRole('alert')).toContainText('imagine', settled)
+    await expect(projects.panel.getByRole('alert')).toContainText('imagine', longTimeout)
     expect(await cli('node2', 'ps', '-aq')).toBe('')
   },
 )

@@ -1,4 +1,4 @@
-// Where Electron's executable is. Its npm package does not hold it: the first start downloads it, where that is allowed.
+// Locates the Electron executable. The npm package does not include it, so it is downloaded on first use.
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -10,28 +10,29 @@ const executables: Partial<Record<NodeJS.Platform, string>> = {
   win32: 'electron.exe',
 }
 
-/** The path of the executable that is here already, or null. ELECTRON_OVERRIDE_DIST_PATH names a folder that holds it. */
+/** Returns null if Electron is not installed. ELECTRON_OVERRIDE_DIST_PATH overrides the folder. */
 export function findElectron(env: NodeJS.ProcessEnv = process.env): string | null {
   const name = executables[process.platform] ?? 'electron'
-  const folder = env.ELECTRON_OVERRIDE_DIST_PATH ?? downloaded()
+  const folder = env.ELECTRON_OVERRIDE_DIST_PATH ?? findDownloadedDist()
   return folder !== null && existsSync(join(folder, name)) ? join(folder, name) : null
 }
 
-/** As `findElectron`, but downloads it when it is missing. Null when it cannot be had (refused, or not within five minutes). */
-export async function obtainElectron(): Promise<string | null> {
-  const here = findElectron()
-  const home = electronPackage()
-  if (here !== null || home === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined) return here
+/** Downloads Electron if it is missing. Returns null if the download fails or takes over five minutes. */
+export async function ensureElectron(): Promise<string | null> {
+  const installed = findElectron()
+  const packageDir = findElectronPackage()
+  if (installed !== null || packageDir === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined)
+    return installed
   const notice = setTimeout(() => process.stderr.write('Downloading Electron, about 120 MB …\n'), 3000)
-  await promisify(execFile)(process.execPath, [join(home, 'install.js')], { timeout: 5 * 60_000 }).catch(
-    () => undefined,
-  )
+  await promisify(execFile)(process.execPath, [join(packageDir, 'install.js')], {
+    timeout: 5 * 60_000,
+  }).catch(() => undefined)
   clearTimeout(notice)
   return findElectron()
 }
 
-/** The folder of the npm package `electron`: in this repository, or installed beside Swarmdeck. */
-export function electronPackage(): string | null {
+/** The folder of the `electron` npm package, either in this repository or installed next to Swarmdeck. */
+export function findElectronPackage(): string | null {
   try {
     return dirname(createRequire(import.meta.url).resolve('electron/package.json'))
   } catch {
@@ -39,15 +40,17 @@ export function electronPackage(): string | null {
   }
 }
 
-/** A download that broke off leaves a dist folder without these two files. */
-function downloaded(): string | null {
-  const home = electronPackage()
-  if (home === null) return null
-  const marks = [join(home, 'path.txt'), join(home, 'dist', 'version')]
-  if (!marks.every((each) => existsSync(each))) return null
-  const present = readFileSync(join(home, 'dist', 'version'), 'utf8')
+/** An interrupted download leaves a dist folder without the two marker files. */
+function findDownloadedDist(): string | null {
+  const packageDir = findElectronPackage()
+  if (packageDir === null) return null
+  const markerFiles = [join(packageDir, 'path.txt'), join(packageDir, 'dist', 'version')]
+  if (!markerFiles.every((each) => existsSync(each))) return null
+  const installedVersion = readFileSync(join(packageDir, 'dist', 'version'), 'utf8')
     .trim()
     .replace(/^v/, '')
-  const wanted = readFileSync(join(home, 'package.json'), 'utf8').includes(`"version": "${present}"`)
-  return wanted ? join(home, 'dist') : null
+  const isCurrent = readFileSync(join(packageDir, 'package.json'), 'utf8').includes(
+    `"version": "${installedVersion}"`,
+  )
+  return isCurrent ? join(packageDir, 'dist') : null
 }

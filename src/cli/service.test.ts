@@ -1,19 +1,19 @@
-// What `swarmdeck service install` does, by what is there; that systemd takes the unit was tried on a booted machine.
+// Checks the steps that `swarmdeck service install` generates. The unit was tried separately with real systemd.
 import { expect, it } from 'vitest'
 import { isWindows } from '../testing/platform/platformFixture.ts'
-import { asScript, installSteps, type Machine } from './service.ts'
+import { toShellScript, installSteps, type HostInfo } from './service.ts'
 
-const machine: Machine = {
+const host: HostInfo = {
   node: '/usr/bin/node',
   script: '/usr/lib/node_modules/swarmdeck/out/main/cli.js',
   hasAccount: () => false,
   hasGroup: () => true,
-  isPublic: () => true,
+  isWorldReadable: () => true,
 }
-const script = (part: Partial<Machine> = {}) =>
-  asScript(installSteps({ port: 7780, user: 'swarmdeck' }, { ...machine, ...part }))
+const script = (overrides: Partial<HostInfo> = {}) =>
+  toShellScript(installSteps({ port: 7780, user: 'swarmdeck' }, { ...host, ...overrides }))
 
-it('runs the program where it was installed, with an account that may use Docker', () => {
+it('runs Swarmdeck from its install location, as an account with Docker access', () => {
   expect(script()).toMatchInlineSnapshot(`
     "useradd --system --user-group --home-dir /var/lib/swarmdeck --shell /bin/sh --groups docker swarmdeck
     cat > /etc/systemd/system/swarmdeck.service <<'END'
@@ -48,23 +48,23 @@ it('runs the program where it was installed, with an account that may use Docker
   `)
 })
 
-it('does not name the docker group on a machine without it', () => {
+it('omits the docker group if it does not exist', () => {
   expect(script({ hasGroup: () => false })).not.toMatch(/groups[ =]docker/i)
 })
 
 it.skipIf(isWindows)(
-  'copies a program that the account cannot read, or whose path systemd would not, and leaves an account that is there alone',
+  'copies Swarmdeck if its path is unreadable or unsafe for systemd, and keeps an existing account',
   () => {
     const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
-    const said = script({
+    const output = script({
       ...home,
       hasAccount: () => true,
-      isPublic: (path) => !path.startsWith('/home/ana/sw'),
+      isWorldReadable: (path) => !path.startsWith('/home/ana/sw'),
     })
-    expect(said).not.toContain('useradd')
-    expect(said).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
-    expect(said).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
-    expect(said).toContain(
+    expect(output).not.toContain('useradd')
+    expect(output).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
+    expect(output).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
+    expect(output).toContain(
       'ExecStart=/usr/local/lib/swarmdeck/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
     )
   },

@@ -1,5 +1,5 @@
-// `swarmdeck service`: the browser host as a systemd service of this machine. Each command that changes something is a step, which
-// `--dry-run` prints in place of running it.
+// `swarmdeck service` installs the browser host as a systemd service. Every change is modeled as a step, so
+// that `--dry-run` can print it instead of running it.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
@@ -10,47 +10,45 @@ import { forwardCommand } from '../main/core/platform/openInBrowser.ts'
 import { shellLine } from '../shared/text/shellQuote.ts'
 import { waitUntil } from '../main/core/jobs/waitUntil.ts'
 
-export const usage = `Usage: swarmdeck service install [options]   run Swarmdeck always on this machine, as a systemd service
-       swarmdeck service status              whether it runs, and since when
-       swarmdeck service uninstall           end it; its data stay
+export const usage = `Usage: swarmdeck service install [options]   install and start Swarmdeck as a systemd service
+       swarmdeck service status              show whether it is running, and since when
+       swarmdeck service uninstall           stop and remove the service, keeping its data
   --port N      port on 127.0.0.1 (7780)
-  --user NAME   account that it runs as, created if missing (swarmdeck)
+  --user NAME   account to run as, created if missing (swarmdeck)
   --dry-run     only print what it would do
-  --help        show this`
+  --help        show this help`
 
 const unitFile = '/etc/systemd/system/swarmdeck.service'
-/** What the service may not read where it was installed, as in a home folder, is copied here. */
-const ownFolder = '/usr/local/lib/swarmdeck'
-const state = '/var/lib/swarmdeck'
-const tokenFile = join(state, 'token')
-const readyMs = 30_000
+/** Swarmdeck is copied here if the service cannot read it in place, for example in a home folder. */
+const installDir = '/usr/local/lib/swarmdeck'
+const stateDir = '/var/lib/swarmdeck'
+const tokenFile = join(stateDir, 'token')
+const READY_TIMEOUT_MS = 30_000
 
 export type Step = readonly [string, ...string[]] | { readonly file: string; readonly text: string }
 
-/** What is known of this machine before anything is changed. */
-export interface Machine {
-  /** Absolute: Node's executable, and the script that is this program. */
+export interface HostInfo {
+  /** Absolute paths of the Node executable and of Swarmdeck's CLI script. */
   readonly node: string
   readonly script: string
   readonly hasAccount: (name: string) => boolean
   readonly hasGroup: (name: string) => boolean
-  /** Whether all accounts may read it. */
-  readonly isPublic: (path: string) => boolean
+  readonly isWorldReadable: (path: string) => boolean
 }
 
-/** All that an installation takes, in order. Running it again brings another version, port or account. */
-export function installSteps({ port, user }: { port: number; user: string }, machine: Machine): Step[] {
-  const { node, script } = machine
-  // `out` holds the whole program.
-  const program = resolve(dirname(script), '..')
-  // Systemd would read other characters its own way.
-  const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && machine.isPublic(path))
-  const hasDockerGroup = machine.hasGroup('docker')
-  const [runsNode, runsScript] = isCopied
-    ? [join(ownFolder, 'node'), join(ownFolder, 'out/main/cli.js')]
+/** The steps can be run again to change the version, port or account. */
+export function installSteps({ port, user }: { port: number; user: string }, host: HostInfo): Step[] {
+  const { node, script } = host
+  // The `out` folder contains the whole application.
+  const outDir = resolve(dirname(script), '..')
+  // systemd gives other characters a special meaning.
+  const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
+  const hasDockerGroup = host.hasGroup('docker')
+  const [nodePath, scriptPath] = isCopied
+    ? [join(installDir, 'node'), join(installDir, 'out/main/cli.js')]
     : [node, script]
   return [
-    ...(machine.hasAccount(user)
+    ...(host.hasAccount(user)
       ? []
       : ([
           [
@@ -58,29 +56,29 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
             '--system',
             '--user-group',
             '--home-dir',
-            state,
+            stateDir,
             '--shell',
             '/bin/sh',
-            // Whoever is in it uses the Docker engine of this machine.
+            // Membership in this group grants access to the local Docker Engine.
             ...(hasDockerGroup ? ['--groups', 'docker'] : []),
             user,
           ],
         ] as const)),
     ...(isCopied
       ? ([
-          ['rm', '-rf', ownFolder],
-          ['mkdir', '-p', ownFolder],
-          ['cp', '-L', node, runsNode],
-          ['cp', '-RL', program, join(ownFolder, 'out')],
-          ['cp', '-L', join(program, '../package.json'), ownFolder],
-          ['chmod', '-R', 'go+rX', ownFolder],
+          ['rm', '-rf', installDir],
+          ['mkdir', '-p', installDir],
+          ['cp', '-L', node, nodePath],
+          ['cp', '-RL', outDir, join(installDir, 'out')],
+          ['cp', '-L', join(outDir, '../package.json'), installDir],
+          ['chmod', '-R', 'go+rX', installDir],
         ] as const)
       : []),
-    { file: unitFile, text: unit({ port, user, hasDockerGroup, command: [runsNode, runsScript] }) },
+    { file: unitFile, text: renderUnit({ port, user, hasDockerGroup, command: [nodePath, scriptPath] }) },
     ['systemctl', 'daemon-reload'],
     ['systemctl', 'enable', 'swarmdeck.service'],
     ['systemctl', 'restart', 'swarmdeck.service'],
-    // The key with which it logs in to other machines. Without ssh-keygen, there is none.
+    // Creates the SSH key for connecting to other servers. Skipped if ssh-keygen is missing.
     [
       'runuser',
       '-u',
@@ -88,17 +86,17 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
       '--',
       'sh',
       '-c',
-      `umask 077; cd ~${user} && mkdir -p .ssh && ${makeKey} || true`,
+      `umask 077; cd ~${user} && mkdir -p .ssh && ${createKeyCommand} || true`,
     ],
   ]
 }
 
-const makeKey =
+const createKeyCommand =
   '{ [ -e .ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -C "swarmdeck@$(uname -n)" -f .ssh/id_ed25519; }'
 
 export const uninstallSteps = (): Step[] => [
   ['systemctl', 'disable', '--now', 'swarmdeck.service'],
-  ['rm', '-rf', unitFile, ownFolder],
+  ['rm', '-rf', unitFile, installDir],
   ['systemctl', 'daemon-reload'],
 ]
 
@@ -110,7 +108,7 @@ interface Unit {
   readonly command: readonly string[]
 }
 
-const unit = ({ port, user, hasDockerGroup, command }: Unit): string => `[Unit]
+const renderUnit = ({ port, user, hasDockerGroup, command }: Unit): string => `[Unit]
 Description=Swarmdeck
 Wants=network-online.target
 After=network-online.target docker.service
@@ -134,42 +132,41 @@ TimeoutStopSec=${SHUTDOWN_TIMEOUT_MS / 1000 + 30}
 WantedBy=multi-user.target
 `
 
-/** As lines for a shell. */
-export const asScript = (steps: readonly Step[]): string =>
+export const toShellScript = (steps: readonly Step[]): string =>
   steps
     .map((step) => ('file' in step ? `cat > ${step.file} <<'END'\n${step.text}END` : shellLine(step)))
     .join('\n')
 
-/** @param script this program @returns the exit code */
-export async function service(args: readonly string[], script: string): Promise<number> {
-  let read: ReturnType<typeof readOptions>
+/** `script` is the path of Swarmdeck's CLI script. Returns the exit code. */
+export async function runServiceCommand(args: readonly string[], script: string): Promise<number> {
+  let parsed: ReturnType<typeof readOptions>
   try {
-    read = readOptions(args)
+    parsed = readOptions(args)
   } catch (error) {
     console.error(
       `swarmdeck: ${error instanceof Error ? (error.message.split('. ')[0] ?? '') : ''}\n${usage}`,
     )
     return 2
   }
-  const { verb, isDryRun, ...options } = read
+  const { verb, isDryRun, ...options } = parsed
   if (verb === 'help') {
     console.log(usage)
     return 0
   }
-  const steps = verb === 'install' ? installSteps(options, machineWith(script)) : uninstallSteps()
+  const steps = verb === 'install' ? installSteps(options, readHostInfo(script)) : uninstallSteps()
   if (isDryRun && verb !== 'status') {
-    console.log(asScript(steps))
+    console.log(toShellScript(steps))
     return 0
   }
   if (!existsSync('/run/systemd/system')) {
     console.error(
-      `swarmdeck: this machine does not run systemd. Start \`swarmdeck serve\` with its own service manager; \`swarmdeck service install --dry-run\` shows the options to give.`,
+      `swarmdeck: this computer does not use systemd. Run \`swarmdeck serve\` with your service manager instead. To see the options to use, run \`swarmdeck service install --dry-run\`.`,
     )
     return 1
   }
   if (verb === 'status') return status()
   if (process.getuid?.() !== 0) {
-    // Root may not find either by name.
+    // Use absolute paths, because Node and Swarmdeck may not be on root's PATH.
     const line = shellLine(['sudo', process.execPath, realpathSync(script), 'service', ...args])
     console.error(`swarmdeck: this needs root. Run:\n  ${line}`)
     return 1
@@ -178,14 +175,14 @@ export async function service(args: readonly string[], script: string): Promise<
     console.log('Swarmdeck is not installed as a service here.')
     return 0
   }
-  for (const step of steps) if (!take(step)) return 1
+  for (const step of steps) if (!runStep(step)) return 1
   if (verb === 'uninstall') {
     console.log(
-      `Swarmdeck no longer runs here. Its data are still in ${state}; to delete them as well:\n  sudo rm -r ${state}`,
+      `The Swarmdeck service was removed. Its data is still in ${stateDir}. To delete it:\n  sudo rm -r ${stateDir}`,
     )
     return 0
   }
-  return await tellHowToReach(options)
+  return await printAccessInstructions(options)
 }
 
 function readOptions(args: readonly string[]) {
@@ -208,26 +205,26 @@ function readOptions(args: readonly string[]) {
   const options = { port, user: values.user, isDryRun: values['dry-run'] }
   if (values.help) return { ...options, verb: 'help' as const }
   if ((verb !== 'install' && verb !== 'status' && verb !== 'uninstall') || rest.length > 0)
-    throw new Error('Say install, status or uninstall.')
+    throw new Error('Specify install, status or uninstall.')
   return { ...options, verb }
 }
 
-const machineWith = (script: string): Machine => ({
+const readHostInfo = (script: string): HostInfo => ({
   node: process.execPath,
   script: realpathSync(script),
-  hasAccount: (name) => has('/etc/passwd', name),
-  hasGroup: (name) => has('/etc/group', name),
-  isPublic,
+  hasAccount: (name) => hasEntry('/etc/passwd', name),
+  hasGroup: (name) => hasEntry('/etc/group', name),
+  isWorldReadable,
 })
 
-/** Also from a directory service, which the files do not have. */
-const has = (file: '/etc/passwd' | '/etc/group', name: string): boolean =>
+/** `getent` also finds entries from a directory service, which are not in the files. */
+const hasEntry = (file: '/etc/passwd' | '/etc/group', name: string): boolean =>
   spawnSync('getent', [file.slice(5), name]).status === 0 ||
   readFileSync(file, 'utf8')
     .split('\n')
     .some((line) => line.startsWith(`${name}:`))
 
-export function isPublic(path: string): boolean {
+export function isWorldReadable(path: string): boolean {
   const { mode } = statSync(path)
   if ((mode & 0o004) === 0) return false
   for (let folder = dirname(path); ; folder = dirname(folder)) {
@@ -236,8 +233,8 @@ export function isPublic(path: string): boolean {
   }
 }
 
-/** Takes one; says why not where it fails. */
-function take(step: Step): boolean {
+/** Prints the error and returns false if the step fails. */
+function runStep(step: Step): boolean {
   if ('file' in step) {
     mkdirSync(dirname(step.file), { recursive: true })
     writeFileSync(step.file, step.text)
@@ -246,41 +243,43 @@ function take(step: Step): boolean {
   const [command, ...args] = step
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8' })
   if (status === 0) return true
-  const why = error === undefined ? stderr.trim() : error.message
-  console.error(`swarmdeck: this failed:\n  ${shellLine(step)}\n${why}`)
+  const reason = error === undefined ? stderr.trim() : error.message
+  console.error(`swarmdeck: this command failed:\n  ${shellLine(step)}\n${reason}`)
   return false
 }
 
-async function tellHowToReach({ port, user }: { port: number; user: string }): Promise<number> {
+async function printAccessInstructions({ port, user }: { port: number; user: string }): Promise<number> {
   const address = `http://127.0.0.1:${port}/`
   const isReady = await waitUntil({
-    read: () => answers(address),
+    read: () => isResponding(address),
     isDone: Boolean,
     intervalMs: 300,
-    timeoutMs: readyMs,
+    timeoutMs: READY_TIMEOUT_MS,
   })
   if (!isReady) {
-    console.error('swarmdeck: the service was started, but does not answer. Its last words:')
+    console.error('swarmdeck: the service started but is not responding. Its last log lines:')
     spawnSync('journalctl', ['-u', 'swarmdeck.service', '-n', '10', '--no-pager', '-o', 'cat'], {
       stdio: ['ignore', 2, 2],
     })
     return 1
   }
   const token = process.stdout.isTTY ? `#token=${readFileSync(tokenFile, 'utf8').trim()}` : ''
-  console.log(`Swarmdeck runs at ${address}${token}, also after a restart of this machine.`)
+  console.log(`Swarmdeck is running at ${address}${token} and will start automatically at boot.`)
   if (token === '') console.log(`Its token is in ${tokenFile}.`)
   const login = process.env['SUDO_USER'] ?? userInfo().username
   const here = { user: login, env: process.env, platform: process.platform, name: hostname() }
   const forward = forwardCommand(new URL(address), here)
-  if (forward !== null) console.log(`To open it on your own machine, run this there first:\n  ${forward}`)
+  if (forward !== null) console.log(`To open it from your own computer, run this there first:\n  ${forward}`)
   const key = spawnSync('sh', ['-c', `cat ~${user}/.ssh/id_ed25519.pub`], { encoding: 'utf8' }).stdout.trim()
   if (key !== '')
-    console.log(`To let it in on other machines, add its SSH key to ~/.ssh/authorized_keys there:\n  ${key}`)
+    console.log(
+      `To give it access to other servers, add its SSH key to ~/.ssh/authorized_keys there:\n  ${key}`,
+    )
   return 0
 }
 
-/** Whether it is this very service: the port may be another program's. */
-async function answers(address: string): Promise<boolean> {
+/** Sends an authenticated request, because another program could be listening on the port. */
+async function isResponding(address: string): Promise<boolean> {
   try {
     const authorization = `Bearer ${readFileSync(tokenFile, 'utf8').trim()}`
     const signal = AbortSignal.timeout(2_000)
@@ -309,12 +308,12 @@ function status(): number {
   const port = /--port (\d+)/.exec(facts.get('ExecStart') ?? '')?.[1] ?? ''
   if (facts.get('ActiveState') === 'active') {
     console.log(
-      `Swarmdeck runs at http://127.0.0.1:${port}/ since ${facts.get('ActiveEnterTimestamp') ?? ''}.`,
+      `Swarmdeck has been running at http://127.0.0.1:${port}/ since ${facts.get('ActiveEnterTimestamp') ?? ''}.`,
     )
     return 0
   }
   console.log(
-    `Swarmdeck does not run (${facts.get('ActiveState') ?? ''}, ${facts.get('SubState') ?? ''}). See: journalctl -u swarmdeck`,
+    `Swarmdeck is not running (${facts.get('ActiveState') ?? ''}, ${facts.get('SubState') ?? ''}). See: journalctl -u swarmdeck`,
   )
   return 3
 }

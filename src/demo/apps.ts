@@ -1,4 +1,4 @@
-// Stands in for the world around the demo's apps: repositories, builds and sites. Nothing of it is anywhere.
+// Fakes the repositories, builds and websites of the demo's apps.
 import { createHash } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type {
@@ -8,20 +8,20 @@ import type {
   BuildLine,
   RepositoryCommit,
   RepositoryRefs,
-  SiteAnswer,
+  SiteCheck,
 } from '../shared/model/app.ts'
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 
-/** An app without auto-deploy has commits that wait. */
+/** Apps without auto-deploy also have undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
   const minute = Math.floor(Date.now() / 60_000) * 60_000
-  const before = (minutes: number): string => new Date(minute - minutes * 60_000).toISOString()
-  const waiting = [
-    { commit: 'b09e3d4a7f15', subject: 'Show what is in stock', by: 'mia', at: before(4) },
-    { commit: '3fa7c1e0d482', subject: 'Round prices once', by: 'jon', at: before(12) },
+  const minutesAgo = (minutes: number): string => new Date(minute - minutes * 60_000).toISOString()
+  const undeployed = [
+    { commit: 'b09e3d4a7f15', subject: 'Show what is in stock', by: 'mia', at: minutesAgo(4) },
+    { commit: '3fa7c1e0d482', subject: 'Round prices once', by: 'jon', at: minutesAgo(12) },
   ]
-  return [...(autoDeploy ? [] : waiting), ...versions].map(({ commit, subject, by, at }) => ({
+  return [...(autoDeploy ? [] : undeployed), ...versions].map(({ commit, subject, by, at }) => ({
     commit: commit.padEnd(40, '0'),
     subject,
     by,
@@ -50,7 +50,7 @@ const demoBuilds = (apps: readonly App[]): AppBuild[] =>
         by,
         at,
         state: 'deployed' as const,
-        detail: `${name} runs commit ${commit}`,
+        detail: `${name} is running commit ${commit}`,
         seconds: 70 + (parseInt(commit.slice(0, 2), 16) % 60),
         node: 'node1',
         listensOn: null,
@@ -59,7 +59,7 @@ const demoBuilds = (apps: readonly App[]): AppBuild[] =>
     .toSorted((a, b) => b.at.localeCompare(a.at))
     .map((build, at, all) => ({ ...build, id: all.length - at }))
 
-/** As a build of Node.js says it. */
+/** Typical output of a Node.js build. */
 const buildLines = [
   '[build 1/6] FROM node:24-slim',
   'CACHED',
@@ -71,8 +71,8 @@ const buildLines = [
   '[stage-1 3/3] COPY --from=build /app/dist /app',
 ]
 
-/** Stands for a build and for bringing the image to the nodes: there are no machines. @returns the image */
-async function* pretendBuild(
+/** Simulates building an image and distributing it to the nodes. @returns the image reference */
+async function* simulateBuild(
   app: string,
   commit: string,
   signal: AbortSignal,
@@ -89,36 +89,36 @@ function demoLog({ app, commit, seconds }: AppBuild): BuildLine[] {
   const lines = [
     ...buildLines,
     `Build ${app} on node1: Built commit ${commit}`,
-    'Bring the image to 5 nodes: 5 of 5 nodes have it',
-    `Update ${app}: ${app} runs commit ${commit}`,
+    'Copy the image to 5 nodes: 5 of 5 nodes have it',
+    `Update ${app}: ${app} is running commit ${commit}`,
   ]
   return lines.map((text, at) => ({ at: Math.round((seconds * 10 * at) / lines.length) / 10, text }))
 }
 
-const day = 24 * 60 * 60_000
-/** Its domains lead nowhere. */
-function demoAnswer(): SiteAnswer {
-  const inDays = (days: number): string => new Date(Date.now() + (days + 0.5) * day).toISOString()
+const DAY_MS = 24 * 60 * 60_000
+/** The demo's domains do not exist, so the site check is faked. */
+function demoSiteCheck(): SiteCheck {
+  const inDays = (days: number): string => new Date(Date.now() + (days + 0.5) * DAY_MS).toISOString()
   const certificate = { issuer: 'Let’s Encrypt', staging: false, validTo: inDays(61), renewsAt: inDays(31) }
-  return { status: 'ok', text: 'Answers with 200', hint: '', record: null, certificate }
+  return { status: 'ok', text: 'Responds with 200', hint: '', record: null, certificate }
 }
 
-type Asked = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'ask' | 'dns'
+type FakedMethod = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'ask' | 'dns'
 
-/** @param list its apps @param addresses of its nodes: its domains lead there */
+/** @param addresses returns the node addresses that the demo's domains resolve to */
 export function demoApps(
   list: Handlers['apps']['list'],
   addresses: (connectionId: string) => string[],
-): Pick<Handlers['apps'], Asked> {
-  const one = async (...[{ connectionId, app }, context]: Parameters<Handlers['apps']['lookUp']>) => {
+): Pick<Handlers['apps'], FakedMethod> {
+  const findApp = async (...[{ connectionId, app }, context]: Parameters<Handlers['apps']['lookUp']>) => {
     const found = (await list({ connectionId }, context)).find(({ name }) => name === app)
     if (found === undefined) throw new AppError('engine.notFound', `There is no app ${app}.`)
     return found
   }
   return {
-    commits: async (ask, context) => (await list(ask, context)).map(demoCommits),
-    lookUp: async (ask, context) => demoCommits(await one(ask, context)),
-    offers: async (ask, context) => demoOffers(await one(ask, context)),
+    commits: async (request, context) => (await list(request, context)).map(demoCommits),
+    lookUp: async (request, context) => demoCommits(await findApp(request, context)),
+    offers: async (request, context) => demoOffers(await findApp(request, context)),
     builds: async ({ connectionId, app }, context) =>
       demoBuilds(await list({ connectionId }, context)).filter(
         (each) => app === undefined || each.app === app,
@@ -126,17 +126,17 @@ export function demoApps(
     buildLog: async ({ connectionId, build }, context) => {
       const found = demoBuilds(await list({ connectionId }, context)).find(({ id }) => id === build)
       if (found === undefined)
-        throw new AppError('engine.notFound', 'The log of this build is no longer kept.')
+        throw new AppError('engine.notFound', 'The log of this build is no longer available.')
       return demoLog(found)
     },
-    ask: async () => demoAnswer(),
+    ask: async () => demoSiteCheck(),
     dns: async ({ connectionId }) => ({ addresses: addresses(connectionId) }),
   }
 }
 
-export const keepRepository = (): Promise<never> =>
+export const rejectRepositoryChange = (): Promise<never> =>
   Promise.reject(
-    new AppError('input.invalid', 'The demo swarm changes no repository.', { field: 'saveDockerfile' }),
+    new AppError('input.invalid', 'Repositories cannot be changed in the demo.', { field: 'saveDockerfile' }),
   )
 
 interface VersionToBuild {
@@ -144,7 +144,7 @@ interface VersionToBuild {
   readonly builder: { readonly node: { readonly hostname: string } }
 }
 
-/** In the place of a builder: the steps that seem to make the image of a commit, and what came of them. */
+/** A fake builder that returns simulated build steps and their result. */
 export async function buildDemoVersion({ action: { app, commit }, builder }: VersionToBuild) {
   let image = ''
   const short = commit.slice(0, 12)
@@ -152,12 +152,12 @@ export async function buildDemoVersion({ action: { app, commit }, builder }: Ver
     steps: [
       {
         title: `Build ${app} on ${builder.node.hostname}`,
-        async *take(_: unknown, ending: AbortSignal) {
-          image = yield* pretendBuild(app, short, ending)
+        async *run(_: unknown, signal: AbortSignal) {
+          image = yield* simulateBuild(app, short, signal)
           return { state: 'done' as const, detail: `Built commit ${short}` }
         },
       },
     ],
-    built: () => ({ image, means: { hasShell: false, hasCheck: false }, shipped: null }),
+    built: () => ({ image, capabilities: { hasShell: false, hasCheck: false }, shipped: null }),
   }
 }

@@ -1,4 +1,4 @@
-// The files in the simulated containers: a small tree for each, which its terminal and the engine's archives share.
+// A small file system for each simulated container, shared by its terminal and the archive endpoints.
 import type { DemoTask } from './objects.ts'
 
 export interface DemoFile {
@@ -6,22 +6,22 @@ export interface DemoFile {
   readonly mode: number
   readonly uid: number
   readonly gid: number
-  /** Milliseconds since 1970. */
+  /** Epoch milliseconds. */
   readonly modifiedMs: number
   readonly content: Buffer
-  /** Where a link leads. */
+  /** The target of a symbolic link. */
   readonly target: string
 }
 
 const trees = new WeakMap<DemoTask, DemoFiles>()
 
-/** @param name of its service, as in `shop_web` */
+/** @param name the service name, such as `shop_web` */
 export function filesOf(task: DemoTask, name: string): DemoFiles {
   const known = trees.get(task)
   if (known !== undefined) return known
-  const made = new DemoFiles(task, name)
-  trees.set(task, made)
-  return made
+  const files = new DemoFiles(task, name)
+  trees.set(task, files)
+  return files
 }
 
 export class DemoFiles {
@@ -29,22 +29,22 @@ export class DemoFiles {
 
   constructor(task: DemoTask, name: string) {
     const before = task.createdMs - 9 * 86_400_000
-    const add = (path: string, more: Partial<DemoFile>): void => {
-      const isOwn = path.startsWith('/app')
+    const add = (path: string, overrides: Partial<DemoFile>): void => {
+      const isAppFile = path.startsWith('/app')
       this.#all.set(path, {
         kind: 'file',
-        mode: more.kind === 'folder' ? 0o755 : more.kind === 'link' ? 0o777 : 0o644,
-        uid: isOwn ? 1000 : 0,
-        gid: isOwn ? 1000 : 0,
+        mode: overrides.kind === 'folder' ? 0o755 : overrides.kind === 'link' ? 0o777 : 0o644,
+        uid: isAppFile ? 1000 : 0,
+        gid: isAppFile ? 1000 : 0,
         modifiedMs: before,
         content: Buffer.alloc(0),
         target: '',
-        ...more,
+        ...overrides,
       })
     }
     const folder = (path: string): void => add(path, { kind: 'folder' })
-    const text = (path: string, content: string, more: Partial<DemoFile> = {}): void =>
-      add(path, { content: Buffer.from(content), ...more })
+    const text = (path: string, content: string, overrides: Partial<DemoFile> = {}): void =>
+      add(path, { content: Buffer.from(content), ...overrides })
     for (const path of [
       '/',
       '/app',
@@ -88,7 +88,7 @@ export class DemoFiles {
     text('/usr/lib/libc.musl-x86_64.so.1', '\x7fELF\x02\x01\x01 simulated', { mode: 0o755 })
   }
 
-  /** As it is, links too; undefined where there is nothing. */
+  /** Does not follow symbolic links. */
   get(path: string): DemoFile | undefined {
     return this.#all.get(path)
   }
@@ -97,7 +97,7 @@ export class DemoFiles {
     this.#all.set(path, file)
   }
 
-  /** Where a path leads, links followed. */
+  /** Normalizes the path and follows symbolic links. */
   resolve(path: string, links = 0): string {
     let at = '/'
     for (const part of path.split('/')) {
@@ -115,17 +115,17 @@ export class DemoFiles {
     return at
   }
 
-  /** Names in a folder; null where it is none. */
+  /** The names in a folder, or null if the path is not a folder. */
   list(path: string): readonly string[] | null {
     if (this.#all.get(path)?.kind !== 'folder') return null
-    return this.below(path)
+    return this.listRecursive(path)
       .map((each) => each.slice(path === '/' ? 1 : path.length + 1))
       .filter((name) => name !== '' && !name.includes('/'))
       .toSorted()
   }
 
-  /** All paths in a folder, those of folders in it too. */
-  below(path: string): readonly string[] {
+  /** Lists all paths in a folder, recursively. */
+  listRecursive(path: string): readonly string[] {
     const start = path === '/' ? '/' : `${path}/`
     return [...this.#all.keys()].filter((each) => each !== path && each.startsWith(start)).toSorted()
   }

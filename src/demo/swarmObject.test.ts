@@ -1,4 +1,4 @@
-// The demo swarm as an object: its keys and tokens, its CA, and leaving it, as a real engine answers.
+// The demo's /swarm endpoints must respond like a real engine.
 import { X509Certificate } from 'node:crypto'
 import { request } from 'node:http'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -12,18 +12,18 @@ beforeEach(async () => {
 })
 afterEach(() => engine.close())
 
-function ask(path: string, body?: unknown): Promise<{ status: number; json: unknown }> {
+function send(path: string, body?: unknown): Promise<{ status: number; json: unknown }> {
   const method = body === undefined ? 'GET' : 'POST'
-  return new Promise((answered, failed) => {
+  return new Promise((resolve, reject) => {
     const sent = request({ socketPath: engine.socketPath, path: `/v1.45${path}`, method }, (response) => {
       let text = ''
       response.setEncoding('utf8')
       response.on('data', (piece: string) => (text += piece))
       response.on('end', () =>
-        answered({ status: response.statusCode ?? 0, json: text === '' ? null : JSON.parse(text) }),
+        resolve({ status: response.statusCode ?? 0, json: text === '' ? null : JSON.parse(text) }),
       )
     })
-    sent.on('error', failed)
+    sent.on('error', reject)
     sent.end(body === undefined ? undefined : JSON.stringify(body))
   })
 }
@@ -44,19 +44,19 @@ const swarmShape = z.object({
   RootRotationInProgress: z.boolean(),
   JoinTokens: z.object({ Worker: z.string(), Manager: z.string() }),
 })
-const swarm = async (): Promise<z.infer<typeof swarmShape>> => swarmShape.parse((await ask('/swarm')).json)
+const swarm = async (): Promise<z.infer<typeof swarmShape>> => swarmShape.parse((await send('/swarm')).json)
 const nodes = async () =>
   z
     .array(z.object({ ID: z.string(), Description: z.object({ TLSInfo: tls }) }))
-    .parse((await ask('/nodes')).json)
+    .parse((await send('/nodes')).json)
 
 async function update(change: Record<string, unknown>, query = '') {
   const { Version, Spec } = await swarm()
-  return ask(`/swarm/update?version=${Version.Index}${query}`, { ...Spec, ...change })
+  return send(`/swarm/update?version=${Version.Index}${query}`, { ...Spec, ...change })
 }
 
 describe('the swarm', () => {
-  it('has join tokens of the engine’s own form, and a root that is a certificate', async () => {
+  it('has join tokens in Docker’s format and a valid root certificate', async () => {
     const { JoinTokens, TLSInfo } = await swarm()
     for (const token of [JoinTokens.Worker, JoinTokens.Manager])
       expect(token).toMatch(/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/)
@@ -67,9 +67,9 @@ describe('the swarm', () => {
     for (const { Description } of await nodes()) expect(Description.TLSInfo).toEqual(TLSInfo)
   })
 
-  it('tells of itself in /info without the tokens', async () => {
+  it('appears in /info without its tokens', async () => {
     const { JoinTokens } = await swarm()
-    const info = JSON.stringify((await ask('/info')).json)
+    const info = JSON.stringify((await send('/info')).json)
     expect(info).toContain((await swarm()).ID)
     expect(info).not.toContain(JoinTokens.Worker)
   })
@@ -82,11 +82,11 @@ describe('the swarm', () => {
     expect(after.Manager).toBe(before.Manager)
   })
 
-  it('keeps what it is given, and refuses an old version or what cannot be', async () => {
+  it('saves spec updates and rejects stale versions and invalid values', async () => {
     const { Version, Spec } = await swarm()
     await update({ Orchestration: { TaskHistoryRetentionLimit: 2 } })
     expect((await swarm()).Spec).toMatchObject({ Orchestration: { TaskHistoryRetentionLimit: 2 } })
-    expect(await ask(`/swarm/update?version=${Version.Index}`, Spec)).toEqual({
+    expect(await send(`/swarm/update?version=${Version.Index}`, Spec)).toEqual({
       status: 500,
       json: { message: 'rpc error: code = Unknown desc = update out of sequence' },
     })
@@ -102,8 +102,8 @@ describe('the swarm', () => {
     expect(CAConfig).toMatchObject({ ExternalCAs: [{ CACert: (await swarm()).TLSInfo.TrustRoot }] })
   })
 
-  it('has an unlock key while it locks its managers, another after each rotation', async () => {
-    const key = async (): Promise<unknown> => (await ask('/swarm/unlockkey')).json
+  it('has an unlock key while autolock is on, and a new one after each rotation', async () => {
+    const key = async (): Promise<unknown> => (await send('/swarm/unlockkey')).json
     expect(await key()).toEqual({ UnlockKey: '' })
     await update({ EncryptionConfig: { AutoLockManagers: true } })
     const first = await key()
@@ -111,7 +111,7 @@ describe('the swarm', () => {
     expect(await key()).toEqual(first)
     await update({}, '&rotateManagerUnlockKey=true')
     expect(await key()).not.toEqual(first)
-    expect(await ask('/swarm/unlock', { UnlockKey: 'SWMKEY-1-x' })).toEqual({
+    expect(await send('/swarm/unlock', { UnlockKey: 'SWMKEY-1-x' })).toEqual({
       status: 409,
       json: { message: 'swarm is not locked' },
     })
@@ -119,7 +119,7 @@ describe('the swarm', () => {
     expect(await key()).toEqual({ UnlockKey: '' })
   })
 
-  it('gives one node after the other a certificate of a new root, then trusts only that', async () => {
+  it('renews node certificates one by one and then trusts only the new root', async () => {
     // The demo follows the system clock, which this test moves itself so that it sees every step.
     vi.useFakeTimers({ toFake: ['Date'] })
     onTestFinished(() => void vi.useRealTimers())
@@ -146,47 +146,50 @@ describe('the swarm', () => {
   })
 })
 
-describe('its membership', () => {
+describe('swarm membership', () => {
   const token = `SWMTKN-1-${'a'.repeat(50)}-${'b'.repeat(25)}`
 
-  it('is refused twice, and left only by force', async () => {
-    const inIt = { status: 503, json: { message: expect.stringContaining('already part of a swarm') } }
-    expect(await ask('/swarm/init', {})).toEqual(inIt)
-    expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toEqual(inIt)
-    expect(await ask('/swarm/leave', {})).toEqual({
+  it('rejects init and join while in a swarm, and requires force to leave', async () => {
+    const alreadyInSwarm = {
+      status: 503,
+      json: { message: expect.stringContaining('already part of a swarm') },
+    }
+    expect(await send('/swarm/init', {})).toEqual(alreadyInSwarm)
+    expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toEqual(alreadyInSwarm)
+    expect(await send('/swarm/leave', {})).toEqual({
       status: 503,
       json: { message: expect.stringContaining('participating as a manager') },
     })
-    expect((await ask('/swarm/leave?force=1', {})).status).toBe(200)
-    expect((await ask('/info')).json).toMatchObject({
+    expect((await send('/swarm/leave?force=1', {})).status).toBe(200)
+    expect((await send('/info')).json).toMatchObject({
       Swarm: { LocalNodeState: 'inactive', NodeID: '', RemoteManagers: null },
     })
     for (const path of ['/swarm', '/nodes', '/services', '/tasks', '/secrets', '/swarm/unlockkey'])
-      expect([path, (await ask(path)).status]).toEqual([path, 503])
-    expect((await ask('/containers/json')).json).toEqual([])
-    expect((await ask('/swarm/leave?force=1', {})).status).toBe(503)
+      expect([path, (await send(path)).status]).toEqual([path, 503])
+    expect((await send('/containers/json')).json).toEqual([])
+    expect((await send('/swarm/leave?force=1', {})).status).toBe(503)
   })
 
-  it('begins anew with one manager and nothing else', async () => {
+  it('initializes an empty swarm with one manager', async () => {
     const before = await swarm()
-    await ask('/swarm/leave?force=1', {})
-    expect((await ask('/swarm/init', { AdvertiseAddr: '10.20.0.1', AutoLockManagers: true })).status).toBe(
+    await send('/swarm/leave?force=1', {})
+    expect((await send('/swarm/init', { AdvertiseAddr: '10.20.0.1', AutoLockManagers: true })).status).toBe(
       200,
     )
     expect((await swarm()).ID).not.toBe(before.ID)
     expect(await nodes()).toHaveLength(1)
-    expect((await ask('/services')).json).toEqual([])
-    expect((await ask('/tasks')).json).toEqual([])
-    expect((await ask('/swarm/unlockkey')).json).not.toEqual({ UnlockKey: '' })
+    expect((await send('/services')).json).toEqual([])
+    expect((await send('/tasks')).json).toEqual([])
+    expect((await send('/swarm/unlockkey')).json).not.toEqual({ UnlockKey: '' })
   })
 
-  it('finds nobody to join', async () => {
-    await ask('/swarm/leave?force=1', {})
-    expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: 'x' })).toEqual({
+  it('cannot join another swarm', async () => {
+    await send('/swarm/leave?force=1', {})
+    expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: 'x' })).toEqual({
       status: 500,
       json: { message: 'invalid join token' },
     })
-    expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toMatchObject({
+    expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toMatchObject({
       status: 503,
       json: { message: expect.stringContaining('dial tcp 10.0.0.1:2377: connect: connection refused') },
     })

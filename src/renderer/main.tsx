@@ -1,4 +1,4 @@
-// Starts the page: connects to the program, then draws.
+// The renderer's entry point.
 import './api/withoutEval.ts'
 import './theme/styles.ts'
 import { StrictMode } from 'react'
@@ -6,19 +6,19 @@ import { createRoot } from 'react-dom/client'
 import { DesktopContext } from './api/desktop.ts'
 import { App } from './App.tsx'
 import { createLiveApi } from './api/liveApi.ts'
-import { connectShown, ShownHostContext } from './api/shownHost.ts'
-import { createRouter, loadAhead } from './routes.tsx'
+import { connectToActiveHost, ActiveHostContext } from './api/activeHost.ts'
+import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/focusAfterBusy.ts'
 import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
-// The address of another run, pasted into this tab: its token is read when the page loads, and is no page to open.
+// Pasting a URL with a new token only changes the fragment. Reload to read the token instead of routing to it.
 window.addEventListener('hashchange', (event) => {
   if (!window.location.hash.startsWith('#token=')) return
   event.stopImmediatePropagation()
   window.location.reload()
 })
-const { program, host, desktop } = connectShown()
-const api = createLiveApi(program.client, program.wire, () => program.retryNow())
+const { backend, host, desktop } = connectToActiveHost()
+const api = createLiveApi(backend.client, backend.wire, () => backend.retryNow())
 returnFocusAfterBusy(document)
 handleNewWindowClicks()
 const root = document.querySelector('#root')
@@ -26,13 +26,13 @@ const root = document.querySelector('#root')
 if (root) {
   createRoot(root).render(
     <StrictMode>
-      <ShownHostContext value={host}>
+      <ActiveHostContext value={host}>
         <DesktopContext value={desktop}>
           <App api={api} router={createRouter()} />
         </DesktopContext>
-      </ShownHostContext>
+      </ActiveHostContext>
     </StrictMode>,
   )
-  // A page that cannot be loaded says so when it is opened.
-  loadAhead().catch(() => {})
+  // A page that fails to preload reports its error when it is opened.
+  preloadPages().catch(() => {})
 }

@@ -1,12 +1,11 @@
-// The address of every page. A hash router: one file serves every address in both hosts, the token's place behind the # is
-// the page's too, and back, forward, reload and a copied link work the same. The two start pages are
-// part of the entry bundle. Other pages load when they are first opened, the busiest ones ahead.
+// The route table. A hash router lets one HTML file serve every URL, with the same history, reload and link behavior in
+// both hosts. The two start pages are in the entry bundle. Other pages load lazily, and the most used ones are preloaded.
 import { createHashRouter, Navigate, type RouteObject } from 'react-router'
 import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { DemoRedirect } from './features/frame/DemoRedirect.tsx'
 import { Frame } from './features/frame/Frame.tsx'
 import { NotFoundPage } from './features/frame/NotFoundPage.tsx'
-import { PageFault } from './features/frame/PageFault.tsx'
+import { PageError } from './features/frame/PageError.tsx'
 import { OverviewPage } from './features/overview/OverviewPage.tsx'
 import { WelcomePage } from './features/welcome/WelcomePage.tsx'
 
@@ -171,12 +170,12 @@ const clusterPages: RouteObject[] = [
 const routes: RouteObject[] = [
   {
     element: <Frame />,
-    errorElement: <PageFault />,
-    // Nothing for the moment that a page takes to load: it comes from the same machine.
+    errorElement: <PageError />,
+    // Pages load from the same computer, too quickly to need a placeholder.
     hydrateFallbackElement: <></>,
     children: [
       {
-        errorElement: <PageFault />,
+        errorElement: <PageError />,
         children: [
           { index: true, element: <WelcomePage /> },
           { path: 'demo', element: <DemoRedirect /> },
@@ -193,7 +192,7 @@ const routes: RouteObject[] = [
           {
             path: 'c/:connectionId',
             element: <ClusterPages />,
-            children: [{ errorElement: <PageFault />, children: clusterPages }],
+            children: [{ errorElement: <PageError />, children: clusterPages }],
           },
           { path: '*', element: <NotFoundPage /> },
         ],
@@ -203,13 +202,13 @@ const routes: RouteObject[] = [
 ]
 
 /** The browser is also idle while the first page waits for its data. */
-const LOAD_AHEAD_DELAY_MS = 1500
-const loadedAhead = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
+const PRELOAD_DELAY_MS = 1500
+const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 
-/** Loads the pages that nearly everybody opens, one by one while nothing else is to do. */
-export async function loadAhead(): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, LOAD_AHEAD_DELAY_MS))
-  for (const path of loadedAhead) {
+/** Preloads the most used pages one at a time while the browser is idle. */
+export async function preloadPages(): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, PRELOAD_DELAY_MS))
+  for (const path of PRELOADED_PATHS) {
     await new Promise((resolve) =>
       'requestIdleCallback' in window ? requestIdleCallback(resolve) : setTimeout(resolve, 200),
     )
@@ -218,5 +217,5 @@ export async function loadAhead(): Promise<void> {
   }
 }
 
-/** Made only when the address holds a page: the token that it may begin with is taken out before. */
+/** Call this only after the token has been removed from the URL fragment. */
 export const createRouter = () => createHashRouter(routes)

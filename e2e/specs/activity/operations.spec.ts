@@ -1,4 +1,4 @@
-// Act: what is under way survives a reload and is taken back; changes by others meanwhile are told; all of it is in Activity.
+// Operations: reloading during one, undoing one, conflicts with other users' changes, and the Activity page.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
@@ -23,7 +23,7 @@ test(
     await dialog.field('Replicas').fill('1')
     await dialog.confirm('Scale web to 1')
     await screen.operations.expectDone('Scaling web to 1')
-    await screen.operations.unfold()
+    await screen.operations.expand()
     await expect(screen.operations.entry('Scaling web to 1')).toContainText('Done')
     await screen.operations.undo('Scaling web to 1').click()
     await expect(dialog.title).toHaveText(/web.*1.*2/)
@@ -31,19 +31,16 @@ test(
     await screen.operations.expectDone('Scaling web to 2')
     expect((await docker.inspect('service', 'web')).Spec.Mode.Replicated.Replicas).toBe(2)
 
-    await screen.operations.fold()
+    await screen.operations.collapse()
     await screen.go('Activity')
-    await screen.main.getByText('Done from here', { exact: true }).click()
+    await screen.main.getByText('Swarmdeck actions', { exact: true }).click()
     const entry = screen.main.getByRole('listitem').filter({ hasText: '2 replicas' })
     await expect(entry).toContainText('web')
     await expect(entry.getByRole('img', { name: 'Done' })).toBeVisible()
   },
 )
 
-test('a change made by somebody else meanwhile is told before anything is done', async ({
-  cluster,
-  docker,
-}) => {
+test('reports a concurrent change before applying an action', async ({ cluster, docker }) => {
   await docker.run('web', web)
   const screen = await cluster.open('services/web')
   await screen.button('Scale').click()
@@ -51,10 +48,10 @@ test('a change made by somebody else meanwhile is told before anything is done',
   await dialog.field('Replicas').fill('3')
   await expect(dialog.title).toHaveText(/web.*1.*3/)
   await docker('node1', 'service', 'scale', '--detach', 'web=2')
-  await dialog.verb('Scale web to 3').click()
-  await expect(dialog.refusal).toHaveAttribute('data-code', 'engine.conflict')
+  await dialog.button('Scale web to 3').click()
+  await expect(dialog.error).toHaveAttribute('data-code', 'engine.conflict')
   expect((await docker.inspect('service', 'web')).Spec.Mode.Replicated.Replicas).toBe(2)
-  await dialog.lookAgain.click()
+  await dialog.recheck.click()
   await expect(dialog.title).toHaveText(/web.*2.*3/)
   await dialog.confirm('Scale web to 3')
   await screen.operations.expectDone('Scaling web to 3')

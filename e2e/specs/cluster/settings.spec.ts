@@ -1,9 +1,9 @@
-// The Cluster page of a swarm that stands: its join lines, settings and CA. The docker command line is the oracle.
+// The Cluster page: join commands, swarm settings and the CA, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
 
 test(
-  'join lines are shown and rotated, settings changed, and the CA rotated',
+  'shows and rotates join tokens, changes settings, and rotates the CA',
   { tag: '@core' },
   async ({ cluster, docker, swarmdeck }) => {
     const screen = await cluster.open('cluster')
@@ -14,14 +14,14 @@ test(
     const line = (secret: string) => `docker swarm join --token ${secret} ${address}:2377`
 
     const old = await token('worker')
-    const worker = page.joinLine('worker')
+    const worker = page.joinCommand('worker')
     await expect(worker.text).toContainText(/^docker swarm join --token SWMTKN-1-[a-z0-9]{4}/)
     await expect(worker.text).not.toContainText(old)
     await worker.show.click()
     await expect(worker.text).toHaveText(line(old))
     await worker.hide.click()
     await expect(worker.text).not.toContainText(old)
-    await page.joinLine('manager').copy.click()
+    await page.joinCommand('manager').copy.click()
     const managerLine = line(await token('manager'))
     await expect.poll(() => page.clipboard()).toBe(managerLine)
 
@@ -29,7 +29,7 @@ test(
     await worker.rotate.click()
     await expect(dialog.commands).toHaveText(['docker swarm join-token --rotate worker'])
     await dialog.confirm('Rotate token')
-    await expect(worker.text, 'what was shown is hidden with it').not.toContainText(old)
+    await expect(worker.text, 'rotating hides the old token').not.toContainText(old)
     const fresh = await token('worker')
     expect(fresh).not.toBe(old)
     await worker.show.click()
@@ -39,10 +39,10 @@ test(
     await screen.button('Edit the settings…').click()
     await dialog.field('Snapshot every').fill('0')
     await expect(dialog.field('Snapshot every')).toHaveAttribute('aria-invalid', 'true')
-    await expect(dialog.verb('Change settings')).toBeDisabled()
+    await expect(dialog.button('Change settings')).toBeDisabled()
     await dialog.field('Snapshot every').fill('9000')
-    await dialog.field('Ended tasks kept').fill('7')
-    await dialog.field('Node certificates last').fill('30')
+    await dialog.field('Stopped tasks kept').fill('7')
+    await dialog.field('Node certificate lifetime').fill('30')
     await expect(dialog.commands).toHaveText([
       'docker swarm update --task-history-limit 7 --snapshot-interval 9000 --cert-expiry 720h',
     ])

@@ -6,28 +6,28 @@ test.use({ acceptDownloads: true })
 
 const chatty = 'registry.lab:5000/chatty:1.0'
 
-test('a log shows what docker shows, and nothing else', { tag: '@core' }, async ({ cluster, docker }) => {
+test('the log matches the output of docker service logs', { tag: '@core' }, async ({ cluster, docker }) => {
   await docker.run('chatty', chatty)
   const screen = await cluster.open('services/chatty/logs')
   const logs = new Logs(screen.page)
   await expect(logs.lines).not.toBeEmpty()
   await logs.pause.click()
   const shown = (await logs.download()).map(({ text }) => text)
-  const told = (await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'chatty')).split('\n')
+  const cliLines = (await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'chatty')).split('\n')
   expect(shown.length).toBeGreaterThan(0)
-  expect(told.slice(0, shown.length)).toEqual(shown)
+  expect(cliLines.slice(0, shown.length)).toEqual(shown)
 })
 
 test(
-  'services chosen together have one log, and no pattern freezes its search',
+  'merges the logs of selected services, and a slow regex does not freeze the search',
   { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker.run('alpha', chatty)
     await docker.run('beta', chatty)
     const screen = await cluster.open('services')
     const services = screen.table('Services')
-    await services.tick('alpha').click()
-    await services.tick('beta').click()
+    await services.checkbox('alpha').click()
+    await services.checkbox('beta').click()
     await services.bulk.getByRole('link', { name: 'Logs' }).click()
     const logs = new Logs(screen.page)
     for (const task of ['alpha.1', 'beta.1'])
@@ -36,11 +36,11 @@ test(
     await logs.regex.click()
     await logs.search.fill('line \\d+ from|level=\\w+')
     await expect(logs.hits).toHaveText(/^[\d,]+ lines?$/)
-    // Tries every way to part a line in pieces
+    // This pattern causes catastrophic backtracking.
     await logs.search.fill('^((.+)+)+!$')
     await expect(logs.pane.getByRole('alert')).toBeVisible()
     await logs.search.fill('nobody says this')
-    await expect(logs.hits).toHaveText('No hits')
+    await expect(logs.hits).toHaveText('No matches')
     await logs.onlyHits.click()
     await expect(logs.pane.getByText('No lines match.')).toBeVisible()
   },

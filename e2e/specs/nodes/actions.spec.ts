@@ -1,11 +1,11 @@
-// Act on nodes through the screen: drain, pause, activate, labels; consequences first, and docker is asked afterwards.
+// Node actions (drain, pause, activate, labels and roles) and their previews, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = 'registry.lab:5000/web:1.0'
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
-test('a drain says which tasks move, moves them, and the node is activated again', async ({
+test('previews which tasks a drain moves, drains the node, and activates it again', async ({
   cluster,
   docker,
 }) => {
@@ -22,12 +22,12 @@ test('a drain says which tasks move, moves them, and the node is activated again
   await screen.operations.expectDone('Draining node2')
   expect((await docker.inspect('node', 'node2')).Spec.Availability).toBe('drain')
   await expect
-    .poll(async () => (await docker.tasks('web')).map((task) => task.Node), settled)
+    .poll(async () => (await docker.tasks('web')).map((task) => task.Node), longTimeout)
     .toEqual(['node3', 'node3'])
 
   await screen.button('Activate').click()
-  await dialog.verb('Activate node2').click()
-  // What moved away does not come back by itself: offered, away from the button that was just pressed.
+  await dialog.button('Activate node2').click()
+  // Swarm does not move tasks back, so a rebalance is offered outside the dialog.
   await expect(screen.page.getByRole('button', { name: 'Rebalance web…' })).toBeVisible()
   await expect(dialog.root).toBeHidden()
   await screen.operations.expectDone('Activating node2')
@@ -38,16 +38,16 @@ test('a drain says which tasks move, moves them, and the node is activated again
 test('several nodes are drained at once', { tag: '@core' }, async ({ cluster, docker }) => {
   const screen = await cluster.open('nodes')
   const nodes = screen.table('Nodes')
-  await nodes.tick('node2').click()
-  await nodes.tick('node3').click()
+  await nodes.checkbox('node2').click()
+  await nodes.checkbox('node3').click()
   await nodes.bulkAction('Drain').click()
   const dialog = new ActionDialog(screen.page)
   await expect(dialog.commands).toHaveCount(2)
   await dialog.confirm('Drain 2 nodes')
   await expect(nodes.row('node2')).toContainText('Drained')
   await expect(nodes.row('node3')).toContainText('Drained')
-  const told = await docker.list('node', 'ls')
-  expect(told.map((node) => node.Availability)).toEqual(['Active', 'Drain', 'Drain'])
+  const listed = await docker.list('node', 'ls')
+  expect(listed.map((node) => node.Availability)).toEqual(['Active', 'Drain', 'Drain'])
 })
 
 test('labels are added, changed and removed, and undone from the tray', async ({ cluster, docker }) => {
@@ -73,17 +73,17 @@ test('labels are added, changed and removed, and undone from the tray', async ({
   await expect(dialog.consequences).toContainText(['disk=ssd', 'zone', 'old', 'fast'])
   const command = (await dialog.commands.innerText()).trim()
   await dialog.confirm('Change labels of node2')
-  await screen.operations.expectDone('Labelling node2')
+  await screen.operations.expectDone('Labeling node2')
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
   await expect.poll(async () => (await docker.tasks('fast'))[0]?.Node).toBe('node2')
 
-  await screen.operations.unfold()
-  await screen.operations.undo('Labelling node2').click()
+  await screen.operations.expand()
+  await screen.operations.undo('Labeling node2').click()
   await dialog.confirm('Change labels of node2')
   await expect
     .poll(async () => (await docker.inspect('node', 'node2')).Spec.Labels)
     .toEqual({ zone: 'a', old: '1' })
-  // The command that stood in the dialog does the same.
+  // The Docker command shown in the dialog has the same effect.
   await docker('node1', ...command.split(' ').slice(1))
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
 })

@@ -1,13 +1,13 @@
-// Act on services through the screen: consequences first, progress to the end, and the engine is asked whether it is so.
+// Service actions with their previews and progress, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = (tag: string) => `registry.lab:5000/web:${tag}`
-/** Stopping, starting and watching tasks takes the engine a while. */
-const settled = { timeout: 90_000 }
+/** Docker takes a while to stop, start and monitor tasks. */
+const longTimeout = { timeout: 90_000 }
 
 test(
-  'scaling shows what follows, the docker command, and its progress until it converged',
+  'scaling shows a preview, the Docker command, and progress until it converges',
   { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker.run('web', web('1.0'), '--replicas', '1')
@@ -16,12 +16,12 @@ test(
     const dialog = new ActionDialog(screen.page)
     const field = dialog.field('Replicas')
     await field.click()
-    const place = await field.boundingBox()
+    const position = await field.boundingBox()
     await field.fill('3')
     await expect(dialog.title).toHaveText(/web.*1.*3/)
     await expect(dialog.consequences).toContainText([/2 .*tasks/, '3 nodes'])
-    // What appears does not move the field that is typed into.
-    expect(await field.boundingBox()).toEqual(place)
+    // The preview must not move the field while the user types.
+    expect(await field.boundingBox()).toEqual(position)
     await expect(dialog.commands).toHaveText(['docker service scale web=3'])
     await dialog.confirm('Scale web to 3')
     await screen.operations.expectDone('Scaling web to 3')
@@ -32,7 +32,7 @@ test(
   },
 )
 
-test('a new image is pinned to its digest, as docker does, and can be rolled back', async ({
+test('a new image is pinned to its digest, as with the Docker CLI, and can be rolled back', async ({
   cluster,
   docker,
 }) => {
@@ -62,16 +62,16 @@ test('a new image is pinned to its digest, as docker does, and can be rolled bac
   expect((await docker.inspect('service', 'web')).Spec.TaskTemplate.ContainerSpec.Image).toBe(first)
 })
 
-test('a removal asks for the name, then the service is gone for docker too', async ({ cluster, docker }) => {
+test('removes a service after its name is typed', async ({ cluster, docker }) => {
   await docker.run('web', web('1.0'), '--replicas', '2')
   const screen = await cluster.open('services/web')
   await screen.button('More actions on web').click()
   await screen.page.getByRole('menuitem', { name: 'Remove' }).click()
   const dialog = new ActionDialog(screen.page)
   await expect(dialog.commands).toHaveText(['docker service rm web'])
-  await expect(dialog.verb('Remove web')).toBeDisabled()
+  await expect(dialog.button('Remove web')).toBeDisabled()
   await dialog.typedName.fill('wep')
-  await expect(dialog.verb('Remove web')).toBeDisabled()
+  await expect(dialog.button('Remove web')).toBeDisabled()
   await dialog.typedName.fill('web')
   await dialog.confirm('Remove web')
   await screen.operations.expectDone('Removing web')
@@ -83,15 +83,15 @@ test('several services are scaled and removed at once', async ({ cluster, docker
   for (const name of ['alpha', 'beta', 'gamma']) await docker.run(name, web('1.0'))
   const screen = await cluster.open('services')
   const services = screen.table('Services')
-  await services.tick('alpha').click()
-  await services.tick('gamma').click()
+  await services.checkbox('alpha').click()
+  await services.checkbox('gamma').click()
   await services.bulkAction('Scale').click()
   const dialog = new ActionDialog(screen.page)
-  await dialog.field('Replicas of each').fill('2')
+  await dialog.field('Replicas per service').fill('2')
   await expect(dialog.commands).toHaveText(['docker service scale alpha=2', 'docker service scale gamma=2'])
   await dialog.confirm('Scale 2 services')
-  await expect(services.row('alpha')).toContainText('2/2', settled)
-  await expect(services.row('gamma')).toContainText('2/2', settled)
+  await expect(services.row('alpha')).toContainText('2/2', longTimeout)
+  await expect(services.row('gamma')).toContainText('2/2', longTimeout)
   await expect(services.row('beta')).toContainText('1/1')
 
   await services.bulkAction('Remove').click()

@@ -1,10 +1,10 @@
-// Act: a service is created with every field of the form, and is what the docker command shown would have made.
+// The form for creating a service.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { CreateService } from '../../pages/createService.ts'
 
 const web = 'registry.lab:5000/web:1.0'
 
-test('a service is created with all its settings, as the docker command shown creates it', async ({
+test('the form and the Docker command that it shows create the same service', async ({
   cluster,
   docker,
   swarm,
@@ -15,39 +15,39 @@ test('a service is created with all its settings, as the docker command shown cr
   await form.name.fill('shop')
   await form.image.fill(web)
   await form.replicas.fill('2')
-  await form.fill(form.section('What runs'), { Arguments: `httpd -f -p 80 -h "/www"` })
+  await form.fill(form.section('Basics'), { Arguments: `httpd -f -p 80 -h "/www"` })
   const port = await form.add('Ports', 'port')
-  await form.fill(port, { Published: '18080', 'In the container': '80' })
+  await form.fill(port, { Published: '18080', 'Container port': '80' })
   await form.choose(port, 'Mode', 'Host: where the task runs')
   await form.addPair('Environment', 'variable', 'COLOUR', 'deep blue')
   const volume = await form.add('Mounts', 'mount')
-  await form.fill(volume, { Volume: 'shop-data', 'In the container': '/data' })
+  await form.fill(volume, { Volume: 'shop-data', 'Container path': '/data' })
   const folder = await form.add('Mounts', 'mount')
   await form.choose(folder, 'Type', 'Folder')
-  await form.fill(folder, { 'Folder on the node': '/tmp', 'In the container': '/host' })
+  await form.fill(folder, { 'Folder on the node': '/tmp', 'Container path': '/host' })
   await folder.getByRole('checkbox', { name: 'Read-only' }).check()
-  await form.choose(form.section('Networks'), 'Joined to', 'back')
+  await form.choose(form.section('Networks'), 'Attached to', 'back')
   await screen.page.keyboard.press('Escape')
   await form.addPair('Labels', 'label', 'team', 'blue')
   await form.addPair('Labels', 'container label', 'tier', 'front')
   await form.section('Placement').getByRole('button', { name: 'Add constraint' }).click()
-  await form.fill(form.section('Placement'), { 'At most per node': '1' })
+  await form.fill(form.section('Placement'), { 'Max per node': '1' })
   await form
     .section('Placement')
     .getByLabel('Constraint 1', { exact: true })
     .first()
     .fill('node.role==worker')
   await form.fill(form.section('Resources'), { 'CPU limit': '0.5', 'Memory limit': '64MiB' })
-  await form.set('Updates')
-  await form.fill(form.section('Updates'), { 'Pause between': '1s', 'Watched for': '2s', 'May fail': '25' })
-  await form.choose(form.section('Updates'), 'Order', 'New starts first')
+  await form.enableSection('Updates')
+  await form.fill(form.section('Updates'), { Delay: '1s', 'Monitor period': '2s', 'Max failure ratio': '25' })
+  await form.choose(form.section('Updates'), 'Order', 'Start first')
   await form.choose(form.section('Updates'), 'On failure', 'Roll back')
-  await form.set('Rollbacks')
+  await form.enableSection('Rollbacks')
   await form.fill(form.section('Rollbacks'), { 'Tasks at a time': '2' })
-  await form.set('Restart')
+  await form.enableSection('Restart')
   await form.fill(form.section('Restart'), { After: '2s' })
   const health = form.section('Health check')
-  await health.getByText('A command', { exact: true }).click()
+  await health.getByText('Shell command', { exact: true }).click()
   await form.fill(health, { Command: 'wget -q -O /dev/null http://127.0.0.1/', Every: '1s' })
 
   await expect(form.consequences).toContainText('2 tasks')
@@ -57,8 +57,8 @@ test('a service is created with all its settings, as the docker command shown cr
   await expect(screen.title).toHaveText('shop')
   await screen.operations.expectDone('Creating shop')
 
-  const made = await docker.inspect('service', 'shop')
-  expect(made.Spec).toMatchObject({
+  const created = await docker.inspect('service', 'shop')
+  expect(created.Spec).toMatchObject({
     Labels: { team: 'blue' },
     Mode: { Replicated: { Replicas: 2 } },
     UpdateConfig: {
@@ -91,14 +91,14 @@ test('a service is created with all its settings, as the docker command shown cr
     },
   })
 
-  // The command is accepted by docker itself and makes the same service.
+  // The Docker CLI accepts the command and creates the same service.
   await docker('node1', 'service', 'rm', 'shop')
   await swarm.exec('node1', 'sh', '-c', command.replace('docker service create', '$& --detach --quiet'))
   const same = await docker.inspect('service', 'shop')
-  expect(withoutNoise(same.Spec)).toEqual(withoutNoise(made.Spec))
+  expect(withoutCliDefaults(same.Spec)).toEqual(withoutCliDefaults(created.Spec))
 })
 
-test('a name or an image that cannot be is refused at its field, and nothing is sent', async ({
+test('an invalid name, image or port is flagged at its field, and nothing is created', async ({
   cluster,
   docker,
 }) => {
@@ -116,7 +116,7 @@ test('a name or an image that cannot be is refused at its field, and nothing is 
   await expect(form.image).toBeFocused()
   await form.image.fill(web)
   const port = await form.add('Ports', 'port')
-  await form.fill(port, { Published: '70000', 'In the container': '80' })
+  await form.fill(port, { Published: '70000', 'Container port': '80' })
   await form.submit('Create shop').click()
   await expect(port.getByRole('textbox', { name: 'Published' })).toHaveAccessibleDescription(/65535/)
   await port.getByRole('button', { name: 'Remove port 1' }).click()
@@ -126,7 +126,7 @@ test('a name or an image that cannot be is refused at its field, and nothing is 
   expect((await docker.list('service', 'ls')).map((each) => each.Name)).toEqual(['taken'])
 })
 
-test('a global service starts on each node, and is undone', { tag: '@core' }, async ({ cluster, docker }) => {
+test('creates a global service, and undoes that', { tag: '@core' }, async ({ cluster, docker }) => {
   const screen = await cluster.open('services')
   await screen.button('Create').first().click()
   const form = new CreateService(screen.page)
@@ -137,15 +137,15 @@ test('a global service starts on each node, and is undone', { tag: '@core' }, as
   await form.submit('Create everywhere').click()
   await screen.operations.expectDone('Creating everywhere')
   expect((await docker.inspect('service', 'everywhere')).Spec.Mode).toEqual({ Global: {} })
-  await screen.operations.unfold()
+  await screen.operations.expand()
   await screen.operations.undo('Creating everywhere').click()
   await screen.dialog.getByRole('textbox').fill('everywhere')
   await screen.dialog.getByRole('button', { name: 'Remove everywhere' }).click()
   await expect.poll(() => docker.list('service', 'ls')).toEqual([])
 })
 
-/** What the docker command line fills in by itself and means nothing. */
-function withoutNoise(spec: object): unknown {
+/** Removes the irrelevant defaults that the Docker CLI adds. */
+function withoutCliDefaults(spec: object): unknown {
   return JSON.parse(
     JSON.stringify(spec, (key, value: unknown) =>
       ['Isolation', 'Runtime', 'DNSConfig', 'Init'].includes(key) ? undefined : value,

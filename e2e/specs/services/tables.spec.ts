@@ -1,4 +1,4 @@
-// Filtering and sorting tables. The address restores the view.
+// Filtering and sorting tables. The view is stored in the URL.
 import { expect, test } from '../../fixtures/cluster.ts'
 
 const web = 'registry.lab:5000/web:1.0'
@@ -11,28 +11,28 @@ test('services stay filtered and sorted after a reload', { tag: '@core' }, async
   const screen = await cluster.open('services')
   const services = screen.table('Services')
   await expect(services.rows).toContainText(['alpha', 'beta', 'gamma', 'omega'])
-  // Rows hold still under the pointer, so what they are sorted by must be there before.
+  // Rows are not re-sorted under the pointer, so wait for the final values before sorting.
   for (const name of ['alpha', 'omega'])
     await expect(services.row(name)).toContainText('3/3', { timeout: 60_000 })
 
   await services.filter.fill('web 1.0')
   await expect(services.rows).toContainText(['alpha', 'gamma', 'omega'])
-  await services.head('Replicas').click()
+  await services.header('Replicas').click()
   await expect(services.rows).toContainText(['gamma', 'alpha', 'omega'])
-  await services.head('Replicas').click()
+  await services.header('Replicas').click()
   await expect(services.rows.last()).toContainText('gamma')
 
   await services.facet('Status', 'Running').click()
   await expect(services.rows).toHaveCount(2)
   await expect(services.facet('Status', 'Down')).toContainText('1')
-  await services.tick('alpha').click()
+  await services.checkbox('alpha').click()
   await expect(services.bulk).toContainText('1 selected')
 
   await screen.page.reload()
   await expect(services.filter).toHaveValue('web 1.0')
   await expect(services.rows).toHaveCount(2)
   await expect(services.facet('Status', 'Running')).toHaveAttribute('aria-pressed', 'true')
-  await expect(services.tick('alpha')).toBeChecked()
+  await expect(services.checkbox('alpha')).toBeChecked()
   await expect(services.bulk).toContainText('alpha')
 
   await services.filter.fill('nobody')
@@ -41,17 +41,17 @@ test('services stay filtered and sorted after a reload', { tag: '@core' }, async
   await expect(services.rows).toHaveCount(4)
 })
 
-test('nodes are narrowed down by role and label and sorted by tasks', async ({ cluster, docker }) => {
+test('filters nodes by role and label, and sorts them by tasks', async ({ cluster, docker }) => {
   await docker('node1', 'node', 'update', '--label-add', 'zone=a', 'node3')
   await docker.run('web', web, '--replicas', '2', '--constraint', 'node.hostname==node2')
   const screen = await cluster.open('nodes')
   const nodes = screen.table('Nodes')
   await expect(nodes.rows).toContainText(['node1', 'node2', 'node3'])
   await expect(nodes.row('node1')).toContainText('Leader')
-  // Rows hold still under the pointer, so what they are sorted by must be there before.
+  // Rows are not re-sorted under the pointer, so wait for the final values before sorting.
   await expect(nodes.row('node2').getByRole('img', { name: 'Tasks of node2: 2 running' })).toBeVisible()
-  await nodes.head('Tasks').click()
-  await nodes.head('Tasks').click()
+  await nodes.header('Tasks').click()
+  await nodes.header('Tasks').click()
   await expect(nodes.rows.first()).toContainText('node2')
   await screen.page.setViewportSize({ width: 1600, height: 900 })
   await nodes.choose('Role', 'Worker')
@@ -79,8 +79,8 @@ test('a stack groups its services and networks', async ({ cluster, docker, swarm
   await screen.fact('Networks').getByRole('link').click()
   const network = screen.table('Networks').row('shop_back')
   await expect(network).toContainText('shop_api, shop_front')
-  const told = await docker.inspect('network', 'shop_back')
-  await expect(network).toContainText(told.IPAM.Config[0].Subnet)
+  const inspected = await docker.inspect('network', 'shop_back')
+  await expect(network).toContainText(inspected.IPAM.Config[0].Subnet)
   await screen.go('Services')
   await screen.page.setViewportSize({ width: 1600, height: 900 })
   await docker.run('lone', web)

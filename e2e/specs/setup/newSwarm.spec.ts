@@ -1,15 +1,15 @@
-// Fresh machines to a swarm, on real hosts, with few clicks: whatever can be found out or repaired is not asked for.
+// Sets up a swarm on new servers. This takes few clicks, because the wizard detects and fixes as much as it can.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
-import { meet } from '../../fixtures/connect.ts'
+import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
 /** The lab has no Docker Hub. */
 const testImage = 'registry.lab:5000/web:1.0'
 
-/** Counts the presses of the mouse from now on. */
+/** Starts counting clicks, and returns a function that reads the count. */
 async function countClicks(page: Page): Promise<() => Promise<number>> {
   await page.evaluate(() => {
     let clicks = 0
@@ -22,7 +22,7 @@ async function countClicks(page: Page): Promise<() => Promise<number>> {
   return () => page.evaluate(() => Number(document.documentElement.dataset['clicks'] ?? 0))
 }
 
-test.describe('three machines, one without Docker, one that asks for a password', () => {
+test.describe('three servers, one without Docker and one that needs a password', () => {
   test.use({ hosts: { hosts: 2, more: { node3: 'bare' } } })
 
   test(
@@ -34,17 +34,17 @@ test.describe('three machines, one without Docker, one that asks for a password'
       const page = await swarmdeck.open()
       const clicks = await countClicks(page)
       const setup = new SetupPages(page)
-      await setup.begin()
+      await setup.open()
       await setup.check(
         `ssh -i ${machines.key} root@${machines.address('node1')}`,
         `ops@${machines.address('node2')}`,
         `ssh -i ${machines.key} root@${machines.address('node3')}`,
       )
       await setup.compareKeys(3)
-      await page.getByLabel(/^Password of ops@/).fill('swarm', { timeout: 60_000 })
+      await page.getByLabel(/^Password for ops@/).fill('swarm', { timeout: 60_000 })
       await page.keyboard.press('Enter')
-      await setup.testWith(testImage)
-      await expect(setup.machine('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
+      await setup.setTestImage(testImage)
+      await expect(setup.server('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
       await setup.run()
       await setup.expectReady()
       expect(await clicks()).toBeLessThanOrEqual(8)
@@ -55,7 +55,7 @@ test.describe('three machines, one without Docker, one that asks for a password'
   )
 })
 
-test.describe('two machines that ssh gets into', () => {
+test.describe('two servers from ~/.ssh/config', () => {
   test.use({ hosts: { hosts: 2 } })
 
   test(
@@ -64,7 +64,7 @@ test.describe('two machines that ssh gets into', () => {
     async ({ machines, swarmdeck, cli }) => {
       test.setTimeout(300_000)
       const nodes = ['node1', 'node2'] as const
-      meet(swarmdeck, machines, ...nodes)
+      trustHosts(swarmdeck, machines, ...nodes)
       writeFileSync(
         join(swarmdeck.home, '.ssh', 'config'),
         nodes
@@ -77,10 +77,10 @@ test.describe('two machines that ssh gets into', () => {
       const page = await swarmdeck.open()
       const clicks = await countClicks(page)
       const setup = new SetupPages(page)
-      await setup.begin()
+      await setup.open()
       for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
-      await page.getByRole('button', { name: 'Check 2 machines' }).click()
-      await setup.testWith(testImage)
+      await page.getByRole('button', { name: 'Check 2 servers' }).click()
+      await setup.setTestImage(testImage)
       await setup.run()
       await setup.expectReady()
       expect(await clicks()).toBeLessThanOrEqual(5)

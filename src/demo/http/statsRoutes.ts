@@ -1,58 +1,64 @@
-// What the containers use, as an engine says it, and what its machine counts: the demo has no /proc to read.
-import { Refusal } from '../refusal.ts'
-import { containerLoad, machineLoad, pastOf, type ContainerLoad, type MachineLoad } from '../swarm/load.ts'
-import type { Call, Route } from './router.ts'
-import { tasksHere } from './volumeRoutes.ts'
+// Container stats in Docker's format, and node counters that replace /proc in the demo.
+import { DockerApiError } from '../dockerApiError.ts'
+import {
+  containerLoad,
+  machineLoad,
+  generateMetricsHistory,
+  type ContainerLoad,
+  type MachineLoad,
+} from '../swarm/load.ts'
+import type { RouteContext, Route } from './router.ts'
+import { listLocalTasks } from './volumeRoutes.ts'
 
 export const statsRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/stats', handle: stats },
-  // No engine has the next ones.
+  // The remaining routes exist only in the demo.
   {
-    // The fifth node's packets are dropped on the third, until its port is opened.
+    // The third node drops packets from the fifth until its port is opened.
     method: 'GET',
     path: '/demo/network',
     handle: ({ simulation: { cluster } }) => {
       const [, , third, , fifth] = cluster.nodeList
-      const isShut = third !== undefined && fifth !== undefined && !cluster.openPorts.has(third.ID)
-      return { json: isShut ? [{ from: fifth.ID, to: third.ID }] : [] }
+      const isBlocked = third !== undefined && fifth !== undefined && !cluster.openPorts.has(third.ID)
+      return { json: isBlocked ? [{ from: fifth.ID, to: third.ID }] : [] }
     },
   },
   {
     method: 'GET',
     path: '/demo/openPort',
-    handle: ({ simulation: { cluster }, own }) => {
-      if (own !== undefined) cluster.openPorts.add(own.ID)
+    handle: ({ simulation: { cluster }, localNode }) => {
+      if (localNode !== undefined) cluster.openPorts.add(localNode.ID)
       return { json: {} }
     },
   },
   {
     method: 'GET',
     path: '/demo/past',
-    handle: ({ simulation: { cluster } }) => ({ json: pastOf(cluster) }),
+    handle: ({ simulation: { cluster } }) => ({ json: generateMetricsHistory(cluster) }),
   },
   {
-    // All containers in one answer, so that a demo of any size is read quickly.
+    // One response covers all containers, which keeps large demos fast.
     method: 'GET',
     path: '/demo/counters',
-    handle: ({ simulation: { cluster }, own }) => {
-      if (own === undefined) throw new Refusal(404, 'there is no such node')
-      const running = tasksHere(cluster, own).filter(({ state }) => state === 'running')
-      const machine = machineLoad(cluster, own, running)
+    handle: ({ simulation: { cluster }, localNode }) => {
+      if (localNode === undefined) throw new DockerApiError(404, 'there is no such node')
+      const running = listLocalTasks(cluster, localNode).filter(({ state }) => state === 'running')
+      const machine = machineLoad(cluster, localNode, running)
       const containers = running.map((task) => containerLoad(cluster, task))
       return { json: { machine, lines: counterLines(machine, containers) } }
     },
   },
 ]
 
-/** As the program says them that counts on a real node; a container's line begins with the id of its task. */
+/** The output format of the metrics script on a real node, except that container lines start with the task ID. */
 function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]): string {
   const { uptimeSeconds: up, coreSeconds, pressure } = machine
   const kib = (total: number, used: number): number[] =>
     [total, total - used].map((n) => Math.round(n / 1024))
-  const worked = coreSeconds.reduce((sum, each) => sum + each, 0)
+  const busySeconds = coreSeconds.reduce((sum, each) => sum + each, 0)
   return [
     ['t', up, ...machine.load],
-    ['c', worked, up * coreSeconds.length, ...coreSeconds.flatMap((used) => [used, up])],
+    ['c', busySeconds, up * coreSeconds.length, ...coreSeconds.flatMap((used) => [used, up])],
     ['m', ...kib(machine.memoryTotal, machine.memoryUsed), ...kib(machine.swapTotal, machine.swapUsed)],
     ['n', machine.networkReceived, machine.networkSent],
     ['p', pressure.cpu, pressure.memory, pressure.io],
@@ -75,16 +81,16 @@ function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]
     .join('\n')
 }
 
-/** One reading, as `one-shot=true` asks for. */
-function stats({ simulation: { cluster }, own, parts }: Call): { json: object } {
-  const [id = ''] = parts
-  const task = tasksHere(cluster, own).find(({ containerId }) => containerId?.startsWith(id))
-  if (task === undefined) throw new Refusal(404, `No such container: ${id}`)
+/** Returns a single sample, as with `one-shot=true`. */
+function stats({ simulation: { cluster }, localNode, params }: RouteContext): { json: object } {
+  const [id = ''] = params
+  const task = listLocalTasks(cluster, localNode).find(({ containerId }) => containerId?.startsWith(id))
+  if (task === undefined) throw new DockerApiError(404, `No such container: ${id}`)
   const used = containerLoad(cluster, task)
-  const cores = (own?.Description.Resources.NanoCPUs ?? 0) / 1e9
-  const nothing = { cpu_usage: { total_usage: 0 }, throttling_data: {} }
+  const cores = (localNode?.Description.Resources.NanoCPUs ?? 0) / 1e9
+  const emptyCpuStats = { cpu_usage: { total_usage: 0 }, throttling_data: {} }
   if (task.state !== 'running')
-    return { json: { id: task.containerId, cpu_stats: nothing, memory_stats: {} } }
+    return { json: { id: task.containerId, cpu_stats: emptyCpuStats, memory_stats: {} } }
   const cache = Math.round(used.memoryUsed * 0.3)
   return {
     json: {
@@ -101,11 +107,11 @@ function stats({ simulation: { cluster }, own, parts }: Call): { json: object } 
           throttled_time: used.throttledPeriods * 4e7,
         },
       },
-      precpu_stats: nothing,
+      precpu_stats: emptyCpuStats,
       memory_stats: {
         usage: used.memoryUsed + cache,
         stats: { inactive_file: cache },
-        limit: used.memoryLimit ?? own?.Description.Resources.MemoryBytes ?? 0,
+        limit: used.memoryLimit ?? localNode?.Description.Resources.MemoryBytes ?? 0,
       },
       blkio_stats: {
         io_service_bytes_recursive: [

@@ -1,16 +1,16 @@
-// The engine's answers about tasks, services, networks and itself, made of the simulation's state.
+// Converts the simulation's tasks, services and networks to Docker API responses.
 import { isPastRunning } from '../objects.ts'
 import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
-const made = new WeakMap<DemoTask, { version: number; json: string }>()
+const jsonCache = new WeakMap<DemoTask, { version: number; json: string }>()
 
-/** GET /tasks/{id} as text; made once for each version, since lists of tens of thousands are asked for. */
+/** Cached per task version, because a list can contain tens of thousands of tasks. */
 export function taskJson(cluster: Cluster, task: DemoTask): string {
-  const known = made.get(task)
+  const known = jsonCache.get(task)
   if (known?.version === task.version) return known.json
   const json = JSON.stringify(taskView(cluster, task))
-  made.set(task, { version: task.version, json })
+  jsonCache.set(task, { version: task.version, json })
   return json
 }
 
@@ -140,14 +140,14 @@ export function networkView(cluster: Cluster, network: DemoNetwork, verbose = fa
   }
 }
 
-/** The containers of one node that are in a network: no engine knows those of others. */
+/** Like Docker, lists only the containers on the local node. */
 export function containersIn(
   cluster: Cluster,
   network: DemoNetwork,
-  own: DemoNode | undefined,
+  localNode: DemoNode | undefined,
 ): Record<string, object> {
   const attached: Record<string, object> = {}
-  for (const task of cluster.tasksOn(own?.ID ?? '')) {
+  for (const task of cluster.tasksOn(localNode?.ID ?? '')) {
     const isIn = task.spec.Networks?.some(({ Target }) => Target === network.Id) === true
     if (!isIn || network.Subnet === null || task.state !== 'running' || task.containerId === null) continue
     const service = cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId
@@ -174,8 +174,8 @@ function gatewayOf(subnet: string): string {
   return subnet.replace(/\.\d+\/\d+$/, '.1')
 }
 
-/** The machine that this engine pretends to be: the first one. */
-export function ownNode(cluster: Cluster): DemoNode | undefined {
+/** By default, the engine acts as the first node. */
+export function getDefaultNode(cluster: Cluster): DemoNode | undefined {
   for (const node of cluster.nodes.values()) return node
   return undefined
 }

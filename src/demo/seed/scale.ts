@@ -1,8 +1,8 @@
-// More services than anyone names by hand, for measuring how an app copes with a big swarm.
-import type { ServicePlan } from './plan.ts'
+// Generates additional services for performance tests with a large swarm.
+import type { ServicePlan } from './servicePlan.ts'
 
 const teams = ['orders', 'billing', 'catalog', 'media', 'search', 'mail', 'reports', 'stock', 'maps', 'chat']
-const parts = [
+const components = [
   ['web', 'nginx:1.27-alpine'],
   ['api', 'registry.example.com/platform/api:5.4.1'],
   ['worker', 'registry.example.com/platform/worker:5.4.1'],
@@ -13,11 +13,11 @@ const parts = [
   ['metrics', 'prom/statsd-exporter:v0.28.0'],
 ] as const
 
-/** Stacks of eight services; on average a little over ten replicas a service. */
+/** Eight services per stack, averaging just over ten replicas per service. */
 export function scalePlans(count: number): ServicePlan[] {
   return Array.from({ length: count }, (_, at): ServicePlan => {
-    const stackNumber = Math.floor(at / parts.length)
-    const [name, image] = parts[at % parts.length] ?? parts[0]
+    const stackNumber = Math.floor(at / components.length)
+    const [name, image] = components[at % components.length] ?? components[0]
     return {
       stack: `${teams[stackNumber % teams.length] ?? 'team'}-${Math.floor(stackNumber / teams.length) + 1}`,
       name,

@@ -1,33 +1,33 @@
-// Fills a simulated swarm: machines, networks, secrets, services, and what has been running on them for a while.
+// Seeds a simulated swarm with nodes, networks, secrets, services and running tasks.
 import type { DemoSecret, DemoService } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
 import { findNetwork } from '../swarm/find.ts'
-import type { Habits } from '../swarm/life.ts'
-import { createTask, settleTask } from '../swarm/lifecycle.ts'
+import type { IncidentConfig } from '../swarm/incidents.ts'
+import { createTask, seedRunningTask } from '../swarm/lifecycle.ts'
 import { placeTask } from '../swarm/schedule.ts'
 import { addService } from '../swarm/services.ts'
 import { seedApps } from './apps.ts'
-import { madeBecauseOf, seedHistory } from './history.ts'
+import { getSeededCreationTime, seedHistory } from './history.ts'
 import { addEngineNetworks, addStackNetwork } from './networks.ts'
 import { addNodes } from './nodes.ts'
-import { specOf } from './plan.ts'
-import { plans } from './plans.ts'
+import { toServiceSpec } from './servicePlan.ts'
+import { plans } from './demoServices.ts'
 import { scalePlans } from './scale.ts'
 
-export const habits: Habits = {
+export const demoIncidents: IncidentConfig = {
   crashes: new Map([['shop_checkout', 137]]),
   unhealthy: ['auth_keycloak', 'shop_api'],
   repeats: ['jobs_nightly-backup'],
 }
 
-const day = 86_400_000
+const DAY_MS = 86_400_000
 
-/** What every config of the demo holds. */
+/** The content of the demo's configs. */
 const configText =
   'global:\n  scrape_interval: 15s\n\nscrape_configs:\n  - job_name: nodes\n    dns_sd_configs:\n      - names: [tasks.node-exporter]\n        type: A\n        port: 9100\n'
 
-/** Services are there and their tasks run already, but for those of jobs and those that no node can take. */
+/** Tasks start out running, except for jobs and tasks that cannot be scheduled. */
 export function seedSwarm(
   cluster: Cluster,
   size: { nodes: number; services: number; hostname?: (number: number) => string },
@@ -44,23 +44,24 @@ export function seedSwarm(
     }
   const names = {
     network: (name: string) => stackNetworks.get(name) ?? findNetwork(cluster, name).Id,
-    networkOfOthers: (name: string) => stackNetworks.get(name),
-    secret: (name: string) => named(cluster, cluster.secrets, name),
-    config: (name: string) => named(cluster, cluster.configs, name),
+    externalNetwork: (name: string) => stackNetworks.get(name),
+    secret: (name: string) => findOrCreateByName(cluster, cluster.secrets, name),
+    config: (name: string) => findOrCreateByName(cluster, cluster.configs, name),
   }
   for (const [at, plan] of chosen.entries()) {
-    const createdMs = cluster.clock.now() - 30 * day + (at % 20) * day + cluster.random.between(0, day)
-    const service = addService(cluster, specOf(plan, names), createdMs)
-    settle(cluster, service)
+    const createdMs =
+      cluster.clock.now() - 30 * DAY_MS + (at % 20) * DAY_MS + cluster.random.between(0, DAY_MS)
+    const service = addService(cluster, toServiceSpec(plan, names), createdMs)
+    seedTasks(cluster, service)
   }
   seedApps(cluster)
   seedHistory(cluster)
 }
 
-function settle(cluster: Cluster, service: DemoService): void {
+function seedTasks(cluster: Cluster, service: DemoService): void {
   const { Mode, TaskTemplate } = service.Spec
   const since = (): number =>
-    Math.max(Date.parse(service.CreatedAt), cluster.clock.now() - cluster.random.between(600_000, 6 * day))
+    Math.max(Date.parse(service.CreatedAt), cluster.clock.now() - cluster.random.between(600_000, 6 * DAY_MS))
   if (Mode.Global) {
     const constraints = parseConstraints(TaskTemplate.Placement?.Constraints)
     for (const node of cluster.nodes.values()) {
@@ -72,26 +73,26 @@ function settle(cluster: Cluster, service: DemoService): void {
         desired: 'running',
         createdMs,
       })
-      settleTask(cluster, task, node.ID, createdMs + 4000)
+      seedRunningTask(cluster, task, node.ID, createdMs + 4000)
     }
   }
   for (let slot = 1; slot <= (Mode.Replicated?.Replicas ?? 0); slot++) {
-    const createdMs = madeBecauseOf(cluster, service.Spec.Name, slot) ?? since()
+    const createdMs = getSeededCreationTime(cluster, service.Spec.Name, slot) ?? since()
     const task = createTask(cluster, service, { slot, nodeId: null, desired: 'running', createdMs })
     const placement = placeTask(cluster, service, task)
-    if ('node' in placement) settleTask(cluster, task, placement.node.ID, createdMs + 4000)
+    if ('node' in placement) seedRunningTask(cluster, task, placement.node.ID, createdMs + 4000)
     else {
-      // The orchestrator makes it again, so that it goes through its states and says why it waits.
+      // The orchestrator re-creates the task, so that it becomes pending with a scheduling error.
       cluster.removeTask(task)
       return
     }
   }
 }
 
-function named(cluster: Cluster, among: Map<string, DemoSecret>, name: string): string {
-  for (const known of among.values()) if (known.Spec.Name === name) return known.ID
-  const stamp = cluster.clock.stamp(cluster.clock.now() - 30 * day)
-  const made: DemoSecret = {
+function findOrCreateByName(cluster: Cluster, collection: Map<string, DemoSecret>, name: string): string {
+  for (const known of collection.values()) if (known.Spec.Name === name) return known.ID
+  const stamp = cluster.clock.stamp(cluster.clock.now() - 30 * DAY_MS)
+  const created: DemoSecret = {
     ID: cluster.random.id(),
     Version: { Index: cluster.nextIndex() },
     CreatedAt: stamp,
@@ -99,9 +100,9 @@ function named(cluster: Cluster, among: Map<string, DemoSecret>, name: string): 
     Spec: {
       Name: name,
       Labels: { 'com.docker.stack.namespace': name.split('_', 1)[0] ?? '' },
-      ...(among === cluster.configs ? { Data: Buffer.from(configText).toString('base64') } : {}),
+      ...(collection === cluster.configs ? { Data: Buffer.from(configText).toString('base64') } : {}),
     },
   }
-  among.set(made.ID, made)
-  return made.ID
+  collection.set(created.ID, created)
+  return created.ID
 }

@@ -1,9 +1,9 @@
-// What the simulated swarm holds, indexed so that no answer has to walk all of it, and its event stream.
+// The simulated swarm's objects, indexed for fast lookups, and its event stream.
 import type { Clock } from '../clock.ts'
 import type { DemoNetwork, DemoNode, DemoSecret, DemoService, DemoTask, TaskState } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Random } from '../random.ts'
-import { newSwarm, type DemoSwarm } from './swarmItself.ts'
+import { newSwarm, type DemoSwarm } from './swarmState.ts'
 
 export interface SwarmEvent {
   readonly Type: string
@@ -14,15 +14,15 @@ export interface SwarmEvent {
   readonly timeNano: number
 }
 
-/** What the tasks that have not ended ask of a node. */
+/** The total reservations of a node's active tasks. */
 export interface NodeLoad {
   readonly nanoCpus: number
   readonly memoryBytes: number
   readonly tasks: number
 }
 
-/** The engine replays no more than this many. */
-const rememberedEvents = 256
+/** Docker's limit for replayed events. */
+const MAX_EVENTS = 256
 
 export class Cluster {
   readonly clock: Clock
@@ -37,11 +37,11 @@ export class Cluster {
   readonly secrets = new Map<string, DemoSecret>()
   readonly configs = new Map<string, DemoSecret>()
   readonly events: SwarmEvent[] = []
-  /** Ids of nodes whose firewall was opened by hand. */
+  /** The IDs of nodes whose firewall port the user has opened. */
   readonly openPorts = new Set<string>()
   /** Tasks that wait for a node. */
   readonly pending = new Set<DemoTask>()
-  /** Called after each change of a task's state. Filled in by whoever runs the swarm. */
+  /** Called after each task state change. The orchestrator sets this. */
   onTaskChange: (task: DemoTask) => void = () => {}
   readonly #byService = new Map<string, Set<DemoTask>>()
   readonly #byNode = new Map<string, Set<DemoTask>>()
@@ -60,7 +60,7 @@ export class Cluster {
     return this.#nodes
   }
 
-  /** The same nodes by number, for whoever starts in the middle. */
+  /** The nodes as an array, for access by index. */
   get nodeList(): readonly DemoNode[] {
     return this.#nodeList
   }
@@ -75,15 +75,15 @@ export class Cluster {
     this.#nodeList = [...this.#nodes.values()]
   }
 
-  /** The next value of the raft index: every change has its own. */
+  /** Every change gets a new Raft index. */
   nextIndex(): number {
     this.#index += 1
     return this.#index
   }
 
-  touch(thing: DemoNode | DemoService): void {
-    thing.Version = { Index: this.nextIndex() }
-    thing.UpdatedAt = this.clock.stamp()
+  touch(object: DemoNode | DemoService): void {
+    object.Version = { Index: this.nextIndex() }
+    object.UpdatedAt = this.clock.stamp()
   }
 
   touchTask(task: DemoTask): void {
@@ -92,14 +92,14 @@ export class Cluster {
   }
 
   tasksOf(serviceId: string): ReadonlySet<DemoTask> {
-    return this.#byService.get(serviceId) ?? nothing
+    return this.#byService.get(serviceId) ?? NO_TASKS
   }
 
   tasksOn(nodeId: string): ReadonlySet<DemoTask> {
-    return this.#byNode.get(nodeId) ?? nothing
+    return this.#byNode.get(nodeId) ?? NO_TASKS
   }
 
-  /** Kept up to date with each task, because the scheduler asks for it at every placement. */
+  /** Maintained incrementally, because the scheduler reads it for every placement. */
   loadOf(nodeId: string): NodeLoad {
     return this.#loads.get(nodeId) ?? idle
   }
@@ -115,28 +115,28 @@ export class Cluster {
     })
   }
 
-  /** All attempts at one replica, oldest first. */
+  /** All tasks of one slot, oldest first. */
   attempts(serviceId: string, slotKey: string): readonly DemoTask[] {
     return this.#bySlot.get(`${serviceId}/${slotKey}`) ?? []
   }
 
-  /** The attempts at one replica that are meant to run. */
+  /** The tasks of one slot that should be running. */
   wanted(serviceId: string, slotKey: string): readonly DemoTask[] {
     return this.attempts(serviceId, slotKey).filter(isWanted)
   }
 
   addTask(task: DemoTask): void {
     this.tasks.set(task.id, task)
-    entry(this.#byService, task.serviceId, () => new Set<DemoTask>()).add(task)
-    entry(this.#bySlot, `${task.serviceId}/${task.slotKey}`, (): DemoTask[] => []).push(task)
-    if (task.nodeId) entry(this.#byNode, task.nodeId, () => new Set<DemoTask>()).add(task)
+    getOrCreate(this.#byService, task.serviceId, () => new Set<DemoTask>()).add(task)
+    getOrCreate(this.#bySlot, `${task.serviceId}/${task.slotKey}`, (): DemoTask[] => []).push(task)
+    if (task.nodeId) getOrCreate(this.#byNode, task.nodeId, () => new Set<DemoTask>()).add(task)
     this.#count(task, 1)
   }
 
   assignTask(task: DemoTask, nodeId: string): void {
     this.#count(task, -1)
     task.nodeId = nodeId
-    entry(this.#byNode, nodeId, () => new Set<DemoTask>()).add(task)
+    getOrCreate(this.#byNode, nodeId, () => new Set<DemoTask>()).add(task)
     this.#count(task, 1)
   }
 
@@ -158,7 +158,7 @@ export class Cluster {
     else this.#bySlot.delete(key)
   }
 
-  /** `now`, milliseconds since 1970, is another time for what happened before the simulation began. */
+  /** Pass `now`, in epoch milliseconds, to backdate an event. */
   emit(
     type: string,
     action: string,
@@ -175,7 +175,7 @@ export class Cluster {
       timeNano: Math.floor(now) * 1_000_000,
     }
     this.events.push(event)
-    if (this.events.length > rememberedEvents) this.events.shift()
+    if (this.events.length > MAX_EVENTS) this.events.shift()
     for (const listener of this.#listeners) listener(event)
   }
 
@@ -185,20 +185,20 @@ export class Cluster {
   }
 }
 
-const nothing: ReadonlySet<DemoTask> = new Set()
+const NO_TASKS: ReadonlySet<DemoTask> = new Set()
 const idle: NodeLoad = { nanoCpus: 0, memoryBytes: 0, tasks: 0 }
 
-/** Meant to run or to complete, whatever it does at present. */
+/** Whether the task should run or complete, regardless of its current state. */
 export function isWanted(task: DemoTask): boolean {
   return !isPastRunning(task.desired) || (task.desired === 'complete' && !isPastRunning(task.state))
 }
 
-function entry<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   const known = map.get(key)
   if (known !== undefined) return known
-  const made = make()
-  map.set(key, made)
-  return made
+  const created = make()
+  map.set(key, created)
+  return created
 }
 
 function drop(index: Map<string, Set<DemoTask>>, key: string, task: DemoTask): void {

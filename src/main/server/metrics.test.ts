@@ -1,13 +1,12 @@
-// The Prometheus text of /metrics.
 import { expect, it } from 'vitest'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import type { NetworkTest } from '../../shared/model/networkTest.ts'
 import { sampleNode, sampleService } from '../../testing/state/samples.ts'
-import { atOnce } from '../../testing/inPortionsFixture.ts'
-import { metricsText } from './metrics.ts'
-import type { NamedFigures } from './clusterMetrics.ts'
+import { runToCompletion } from '../../testing/runToCompletion.ts'
+import { formatPrometheus } from './metrics.ts'
+import type { NamedMetrics } from './clusterMetrics.ts'
 
-const textOf = (all: Parameters<typeof metricsText>[0]): string => atOnce(metricsText(all))
+const textOf = (all: Parameters<typeof formatPrometheus>[0]): string => runToCompletion(formatPrometheus(all))
 
 const asOf = '2026-01-01T00:00:00.000Z'
 const health: ClusterHealth = {
@@ -40,7 +39,7 @@ const statistics: ClusterStatistics = {
   asOf,
 }
 
-const figures: NamedFigures = {
+const metrics: NamedMetrics = {
   nodes: [
     {
       id: 'n1',
@@ -63,7 +62,7 @@ const members = {
   services: [sampleService({ name: 'shop_web', desired: 3, running: 0 })],
 }
 
-const way = {
+const brokenPath = {
   from: 'n1',
   to: 'n2',
   port: 'data',
@@ -93,15 +92,15 @@ const network: NetworkTest = {
   })),
   ways: { data: '-xoo-xoo-' },
   latencies: [],
-  // The second was seen once: that proves little.
+  // The second failure was seen only once, so it is not confirmed yet.
   broken: [
-    { ...way, remedies: [] },
-    { ...way, remedies: [], from: 'n2', to: 'n3', tests: 1 },
+    { ...brokenPath, remedies: [] },
+    { ...brokenPath, remedies: [], from: 'n2', to: 'n3', tests: 1 },
   ],
 }
 
-it('holds the figures with the name of the connection', () => {
-  const text = textOf([{ name: 'prod', health, statistics, members, figures, network }])
+it('labels each metric with the connection name', () => {
+  const text = textOf([{ name: 'prod', health, statistics, members, metrics, network }])
   for (const line of [
     'swarmdeck_up{connection="prod"} 1',
     'swarmdeck_health{connection="prod",state="degraded"} 1',
@@ -132,10 +131,10 @@ it('holds the figures with the name of the connection', () => {
   expect(text.match(/^swarmdeck_network_broken/gm)).toHaveLength(1)
 })
 
-it('says each metric once, its samples together, and ends with a line feed', () => {
+it('declares each metric once, groups its samples and ends with a line feed', () => {
   const text = textOf([
-    { name: 'a', health, statistics, members, figures, network },
-    { name: 'b', health, statistics, members, figures, network },
+    { name: 'a', health, statistics, members, metrics, network },
+    { name: 'b', health, statistics, members, metrics, network },
   ])
   const types = text.split('\n').filter((line) => line.startsWith('# TYPE'))
   expect(new Set(types).size).toBe(types.length)
@@ -147,27 +146,27 @@ it('says each metric once, its samples together, and ends with a line feed', () 
   expect(text.endsWith('\n')).toBe(true)
 })
 
-it('shows a cluster that does not answer as down, and nothing else of it', () => {
+it('reports only swarmdeck_up 0 for an unresponsive cluster', () => {
   const text = textOf([
-    { name: 'lost', health: null, statistics: null, members: null, figures: null, network: null },
+    { name: 'lost', health: null, statistics: null, members: null, metrics: null, network: null },
   ])
   expect(text).toBe(
-    '# HELP swarmdeck_up Whether the cluster answered this scrape.\n# TYPE swarmdeck_up gauge\nswarmdeck_up{connection="lost"} 0\n',
+    '# HELP swarmdeck_up Whether the cluster responded to this scrape.\n# TYPE swarmdeck_up gauge\nswarmdeck_up{connection="lost"} 0\n',
   )
 })
 
 it('reports the age of backups while their cluster is down', () => {
   const backups = [{ dataId: 'database:db', kind: 'postgres', name: 'db', createdAt: asOf }] as const
   const automation = { rules: [], alerts: [], backups, nowMs: Date.parse(asOf) + 90_000 }
-  const down = { health: null, statistics: null, members: null, figures: null, network: null }
+  const down = { health: null, statistics: null, members: null, metrics: null, network: null }
   expect(textOf([{ name: 'lost', ...down, automation }]).split('\n')).toContain(
     'swarmdeck_backup_age_seconds{connection="lost",data="db",data_id="database:db",kind="postgres"} 90',
   )
 })
 
-it('escapes what a name may hold', () => {
+it('escapes special characters in label values', () => {
   const text = textOf([
-    { name: 'a"b\\c\nd', health: null, statistics: null, members: null, figures: null, network: null },
+    { name: 'a"b\\c\nd', health: null, statistics: null, members: null, metrics: null, network: null },
   ])
   expect(text).toContain('{connection="a\\"b\\\\c\\nd"} 0')
 })

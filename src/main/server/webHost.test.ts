@@ -1,4 +1,4 @@
-// The browser host's pages and wires, over real sockets.
+// Tests the browser host's pages and WebSocket transport over real sockets.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request as httpRequest } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -7,8 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { contract } from '../../shared/contract/index.ts'
 import { createClient } from '../../shared/rpc/client.ts'
-import { maxClientFrameLength } from '../../shared/rpc/frames.ts'
-import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
+import { MAX_CLIENT_FRAME_LENGTH } from '../../shared/rpc/frames.ts'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 import { loadAssets } from './assets.ts'
 import type { WebHost } from './webHost.ts'
 import { startTestHost, token } from '../../testing/server/webHostFixture.ts'
@@ -54,18 +54,18 @@ const start = (startPage?: string): Promise<WebHost> =>
     ...(startPage === undefined ? {} : { startPage }),
   })
 
-/** A path as it is, which fetch would tidy up. */
+/** Sends the path verbatim; fetch would normalize it. */
 function get(path: string, headers: Record<string, string> = {}) {
   return new Promise<{ status: number; headers: Record<string, unknown>; body: string }>(
     (resolve, reject) => {
       httpRequest({ port: host.port, path, headers }, (response) => {
-        const pieces: Buffer[] = []
-        response.on('data', (piece: Buffer) => pieces.push(piece))
+        const chunks: Buffer[] = []
+        response.on('data', (chunk: Buffer) => chunks.push(chunk))
         response.on('end', () =>
           resolve({
             status: response.statusCode ?? 0,
             headers: response.headers,
-            body: Buffer.concat(pieces).toString(),
+            body: Buffer.concat(chunks).toString(),
           }),
         )
       })
@@ -76,7 +76,7 @@ function get(path: string, headers: Record<string, string> = {}) {
 }
 
 describe('a page', () => {
-  it('is served at every address, guarded and never cached', async () => {
+  it('is served at every path, with security headers and without caching', async () => {
     for (const path of ['/', '/c/prod/services/web.1', '/settings?x=1']) {
       const page = await get(path)
       expect([page.status, page.body]).toEqual([200, '<!doctype html><title>Swarmdeck</title>'])
@@ -90,7 +90,7 @@ describe('a page', () => {
     }
   })
 
-  it('has assets that never change', async () => {
+  it('has immutable assets', async () => {
     const asset = await get('/assets/index-abc123.js')
     expect(asset.headers).toMatchObject({
       'content-type': 'text/javascript; charset=utf-8',
@@ -106,14 +106,14 @@ describe('a page', () => {
     '/assets/..\\..\\etc\\passwd',
     '//etc/passwd',
     '/%00',
-  ])('is never a file outside (%s)', async (path) => {
-    const answer = await get(path)
-    expect(answer.body).not.toContain('root:')
-    expect([200, 404]).toContain(answer.status)
+  ])('never exposes a file outside the assets folder (%s)', async (path) => {
+    const response = await get(path)
+    expect(response.body).not.toContain('root:')
+    expect([200, 404]).toContain(response.status)
   })
 
-  it('may be another one on a first visit, but not on a reload', async () => {
-    const usual = host
+  it('redirects to the start page on a first visit, but not on a reload', async () => {
+    const originalHost = host
     host = await start('/c/demo/overview')
     expect(await get('/')).toMatchObject({
       status: 302,
@@ -121,16 +121,16 @@ describe('a page', () => {
     })
     expect((await get('/', { 'cache-control': 'max-age=0' })).status).toBe(200)
     await host.close()
-    host = usual
+    host = originalHost
   })
 })
 
-interface Opening {
+interface SocketOptions {
   readonly protocols?: string[]
   readonly headers?: Record<string, string>
   readonly path?: string
 }
-function openSocket({ protocols, headers = {}, path = '/wire' }: Opening = {}): Promise<WebSocket> {
+function openSocket({ protocols, headers = {}, path = '/wire' }: SocketOptions = {}): Promise<WebSocket> {
   return new Promise((resolve, reject) => {
     const chosen = protocols ?? ['swarmdeck', `swarmdeck.token.${token}`]
     const socket = new WebSocket(`ws://127.0.0.1:${host.port}${path}`, chosen, { headers })
@@ -142,8 +142,8 @@ function openSocket({ protocols, headers = {}, path = '/wire' }: Opening = {}): 
 const closeCode = (socket: WebSocket): Promise<number> =>
   new Promise((resolve) => socket.on('close', (code) => resolve(code)))
 
-function wireOver(socket: WebSocket): Wire {
-  const listeners = new WireListeners()
+function toTransport(socket: WebSocket): RpcTransport {
+  const listeners = new TransportListeners()
   socket.on('message', (data: Buffer) => listeners.emitMessage(data.toString()))
   socket.on('close', () => listeners.emitClose('closed'))
   return {
@@ -154,17 +154,17 @@ function wireOver(socket: WebSocket): Wire {
   }
 }
 
-describe('a wire', () => {
-  it('carries calls, and never gives the token back', async () => {
+describe('a WebSocket transport', () => {
+  it('carries calls and never echoes the token', async () => {
     const socket = await openSocket()
     expect(socket.protocol).toBe('swarmdeck')
-    expect(await createClient(contract, wireOver(socket)).app.info()).toEqual(info)
+    expect(await createClient(contract, toTransport(socket)).app.info()).toEqual(info)
     socket.close()
   })
 
-  it('aborts what is open when the page is gone', async () => {
+  it('aborts pending calls when the page disconnects', async () => {
     const socket = await openSocket()
-    createClient(contract, wireOver(socket))
+    createClient(contract, toTransport(socket))
       .connections.list()
       .catch(() => {})
     while (signals.length === 0) await new Promise((resolve) => setTimeout(resolve, 5))
@@ -176,25 +176,25 @@ describe('a wire', () => {
   it.each([
     ['no token', { protocols: ['swarmdeck'] }, '401'],
     ['a wrong token', { protocols: ['swarmdeck', 'swarmdeck.token.nonsense'] }, '401'],
-    ['the token in the address', { protocols: ['swarmdeck'], path: `/wire?token=${token}` }, '401'],
-    ['a foreign page', { headers: { origin: 'http://evil.example' } }, '403'],
+    ['the token in the URL', { protocols: ['swarmdeck'], path: `/wire?token=${token}` }, '401'],
+    ['another origin', { headers: { origin: 'http://evil.example' } }, '403'],
     ['a sandboxed page', { headers: { origin: 'null' } }, '403'],
-    ['a foreign name', { headers: { host: 'evil.example' } }, '403'],
+    ['an unknown host name', { headers: { host: 'evil.example' } }, '403'],
     ['another path', { path: '/other' }, '404'],
-  ])('is refused to %s', async (_who, opening, status) => {
-    await expect(openSocket(opening)).rejects.toThrow(status)
+  ])('rejects %s', async (_label, options, status) => {
+    await expect(openSocket(options)).rejects.toThrow(status)
   })
 
-  it('is open to the page of this very host', async () => {
+  it('accepts the same origin', async () => {
     const socket = await openSocket({ headers: { origin: `http://127.0.0.1:${host.port}` } })
     socket.close()
   })
 
-  it('is cut at frames that are malformed, binary or too large, and the host goes on', async () => {
+  it('closes on malformed, binary or oversized frames, and the server keeps running', async () => {
     const frames: [string | Buffer, number][] = [
       ['nonsense', 1000],
       [Buffer.from('{}'), 1003],
-      ['x'.repeat(maxClientFrameLength + 1), 1009],
+      ['x'.repeat(MAX_CLIENT_FRAME_LENGTH + 1), 1009],
     ]
     for (const [frame, code] of frames) {
       const socket = await openSocket()
@@ -203,16 +203,16 @@ describe('a wire', () => {
       expect([code, 1006]).toContain(await closed)
     }
     const socket = await openSocket()
-    expect(await createClient(contract, wireOver(socket)).app.info()).toEqual(info)
+    expect(await createClient(contract, toTransport(socket)).app.info()).toEqual(info)
     socket.close()
   })
 
-  it('ends with the host', async () => {
-    const usual = host
+  it('closes when the server closes', async () => {
+    const originalHost = host
     host = await start()
     const closed = closeCode(await openSocket())
     await host.close()
     expect(await closed).toBe(1006)
-    host = usual
+    host = originalHost
   })
 })

@@ -1,5 +1,5 @@
-// The browser host's server: the pages, their wires, REST and metrics on one port. Everything but the pages needs the
-// token; everything at all needs a fitting Host and Origin. Webhooks of Git servers are signed instead.
+// The browser host's HTTP server: pages, WebSockets, REST and metrics on one port. Every request needs a valid
+// Host and Origin, and all but the pages need a token. Git webhooks are checked by signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
@@ -11,89 +11,99 @@ import type { ReceiveWebhook } from '../features/apps/index.ts'
 import type { Log } from '../core/deps.ts'
 import type { Assets } from './assets.ts'
 import { scrape } from './metrics.ts'
-import { hostAllowed, isLoopback, originAllowed } from './origin.ts'
-import { answerRest } from './rest/rest.ts'
+import { isHostAllowed, isLoopback, isOriginAllowed } from './origin.ts'
+import { handleRestRequest } from './rest/rest.ts'
 import { sendError } from './rest/response.ts'
-import { bearerToken, sameToken, type People, type Visit } from '../features/people/index.ts'
-import { answerWebhook, webhookAt } from './webhookRoute.ts'
-import { acceptWebSocketWires, refuseUpgrade } from './webSocketWire.ts'
+import {
+  parseBearerToken,
+  tokensMatch,
+  type TokenStore,
+  type TokenSession,
+} from '../features/people/index.ts'
+import { handleWebhook, parseWebhookPath } from './webhookRoute.ts'
+import { acceptWebSocketTransports, rejectUpgrade } from './webSocketTransport.ts'
 
 export interface WebHostOptions {
   readonly handlers: Handlers
   readonly assets: Assets
-  /** Whoever has it may do everything. */
+  /** The startup token, which grants full access. */
   readonly token: string
-  /** Lets in those who have a token of their own. */
-  readonly people?: Pick<People, 'enter'>
+  /** Authenticates personal access tokens. */
+  readonly people?: Pick<TokenStore, 'authenticate'>
   readonly receiveWebhook?: ReceiveWebhook
-  /** The address to listen on, and the port; 0 for any free one. */
+  /** The address and port to listen on. Port 0 picks any free port. */
   readonly listen: string
   readonly port: number
-  /** The OS login, for the audit log. */
+  /** The OS user name, for the audit log. */
   readonly user: string
   readonly log: Log
-  /** The page that a first visit begins with, as in `/c/demo/overview`; the welcome page where it is left out. */
+  /** The page for a first visit, such as `/c/demo/overview`. Defaults to the welcome page. */
   readonly startPage?: string
 }
 
 export interface WebHost {
   readonly port: number
-  /** As in `http://127.0.0.1:7780/`. */
+  /** Such as `http://127.0.0.1:7780/`. */
   readonly address: string
   close(): Promise<void>
 }
 
-/** Resolves once it listens; rejects with the error of `listen` (EADDRINUSE, EACCES …). */
+/** Resolves once the server is listening. Rejects with errors such as EADDRINUSE or EACCES. */
 export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const { handlers, token, listen, user, log } = options
   const onFault = (method: string, error: unknown): void => log('error', `${method} failed`, { error })
-  const clientOf = (caller: Visit['caller']) =>
-    localClient(contract, handlers, { via: 'rest', ...caller }, { onFault })
+  const clientOf = (caller: TokenSession['caller']) =>
+    localClient(contract, handlers, { via: 'rest', ...caller }, { onInternalError: onFault })
   const names = new Set([listen.toLowerCase(), hostname().toLowerCase()])
-  const enter = (given: string, request: IncomingMessage, end: () => void): Visit | null =>
-    sameToken(given, token)
+  const authenticate = (
+    presentedToken: string,
+    request: IncomingMessage,
+    disconnect: () => void,
+  ): TokenSession | null =>
+    tokensMatch(presentedToken, token)
       ? { caller: { user }, leave: () => {} }
-      : (options.people?.enter(given, whereFrom(request), end) ?? null)
-  const wires = acceptWebSocketWires(enter, (wire, { caller }) => {
-    serve(contract, handlers, wire, { via: 'browser', ...caller }, { onFault })
+      : (options.people?.authenticate(presentedToken, describeClient(request), disconnect) ?? null)
+  const transports = acceptWebSocketTransports(authenticate, (transport, { caller }) => {
+    serve(contract, handlers, transport, { via: 'browser', ...caller }, { onInternalError: onFault })
   })
-  const welcome = ({ headers }: IncomingMessage): boolean =>
-    hostAllowed(headers.host, names, listen) && originAllowed(headers.origin, headers.host)
+  const hasAllowedOrigin = ({ headers }: IncomingMessage): boolean =>
+    isHostAllowed(headers.host, names, listen) && isOriginAllowed(headers.origin, headers.host)
 
   const server = createServer((request, response) => {
-    answer(request, response).catch((error: unknown) => {
+    handleRequest(request, response).catch((error: unknown) => {
       log('error', 'A request failed', { error })
       sendError(response, asAppError(error, 'this request'))
     })
   })
   server.on('upgrade', (request, socket, head) => {
-    if (!welcome(request)) return refuseUpgrade(socket, '403 Forbidden')
-    if (pathOf(request) !== '/wire') return refuseUpgrade(socket, '404 Not Found')
-    wires.upgrade(request, socket, head)
+    if (!hasAllowedOrigin(request)) return rejectUpgrade(socket, '403 Forbidden')
+    if (pathOf(request) !== '/wire') return rejectUpgrade(socket, '404 Not Found')
+    transports.upgrade(request, socket, head)
   })
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const hooked = webhookAt(pathOf(request))
-    if (hooked !== null && options.receiveWebhook !== undefined)
-      return answerWebhook(options.receiveWebhook, hooked, request, response)
-    if (!welcome(request)) return sendError(response, foreign(), 403)
+  async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const webhookConnectionId = parseWebhookPath(pathOf(request))
+    if (webhookConnectionId !== null && options.receiveWebhook !== undefined)
+      return handleWebhook(options.receiveWebhook, webhookConnectionId, request, response)
+    if (!hasAllowedOrigin(request)) return sendError(response, originError(), 403)
     const url = urlOf(request)
-    if (url === null) return sendError(response, new AppError('input.invalid', 'The address is malformed.'))
-    const closed = /^\/(?:metrics$|api(?:\/|$)|create$|remove$)/.test(url.pathname)
-    if (!closed) return showPage(options, request, response, url.pathname)
-    const given = bearerToken(request.headers.authorization)
-    const visit = given === null ? null : enter(given, request, () => request.destroy())
-    if (visit === null) {
+    if (url === null) return sendError(response, new AppError('input.invalid', 'The URL is malformed.'))
+    const needsToken = /^\/(?:metrics$|api(?:\/|$)|create$|remove$)/.test(url.pathname)
+    if (!needsToken) return servePage(options, request, response, url.pathname)
+    const presentedToken = parseBearerToken(request.headers.authorization)
+    const session =
+      presentedToken === null ? null : authenticate(presentedToken, request, () => request.destroy())
+    if (session === null) {
       response.setHeader('www-authenticate', 'Bearer')
-      return sendError(response, missingToken(given))
+      return sendError(response, tokenError(presentedToken))
     }
-    response.once('close', visit.leave)
-    const client = clientOf(visit.caller)
-    if (url.pathname !== '/metrics') return answerRest(client, log, request, response, url)
-    const gone = new AbortController()
-    response.once('close', () => gone.abort())
+    response.once('close', session.leave)
+    const client = clientOf(session.caller)
+    if (url.pathname !== '/metrics') return handleRestRequest(client, log, request, response, url)
+    const disconnected = new AbortController()
+    response.once('close', () => disconnected.abort())
     try {
-      const text = await scrape(client, url.searchParams.get('connection'), gone.signal)
+      const text = await scrape(client, url.searchParams.get('connection'), disconnected.signal)
       response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(text)
     } catch (error) {
       sendError(response, asAppError(error, '/metrics'))
@@ -114,14 +124,14 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
     address: `http://${listen.includes(':') ? `[${listen}]` : listen}:${port}/`,
     close: () =>
       new Promise((resolve) => {
-        wires.close()
+        transports.close()
         server.close(() => resolve())
         server.closeAllConnections()
       }),
   }
 }
 
-function showPage(
+function servePage(
   { assets, startPage }: WebHostOptions,
   request: IncomingMessage,
   response: ServerResponse,
@@ -129,18 +139,18 @@ function showPage(
 ): void {
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD')
-    return sendError(response, new AppError('rest.methodNotAllowed', `${path} can only be read.`))
+    return sendError(response, new AppError('rest.methodNotAllowed', `${path} supports only GET and HEAD.`))
   }
-  // A first visit is told where to begin, and keeps the token behind its # (browsers carry that over); a reload, which
-  // they mark with Cache-Control, stays where it is.
-  const first = request.url === '/' && request.headers['cache-control'] === undefined
-  if (first && startPage !== undefined) {
+  // Redirect a first visit to the start page; browsers keep the #token fragment across the redirect. A reload,
+  // which browsers mark with Cache-Control, stays on its page.
+  const isFirstVisit = request.url === '/' && request.headers['cache-control'] === undefined
+  if (isFirstVisit && startPage !== undefined) {
     const location = `/?page=${encodeURIComponent(startPage)}`
     response.writeHead(302, { location, 'cache-control': 'no-store' }).end()
     return
   }
   const asset = assets(path)
-  if (asset === null) return sendError(response, new AppError('rest.unknownRoute', `There is no ${path}.`))
+  if (asset === null) return sendError(response, new AppError('rest.unknownRoute', `${path} was not found.`))
   response.writeHead(200, { ...asset.headers, 'content-length': asset.body.length }).end(asset.body)
 }
 
@@ -152,23 +162,23 @@ function urlOf(request: IncomingMessage): URL | null {
 
 const pathOf = (request: IncomingMessage): string | null => urlOf(request)?.pathname ?? null
 
-const foreign = (): AppError =>
-  new AppError('rpc.forbidden', 'This request came by a name or from a page that is not this host’s own.', {
-    hint: 'Use the very address that the program printed.',
+const originError = (): AppError =>
+  new AppError('rpc.forbidden', 'The request’s Host or Origin header does not match this server.', {
+    hint: 'Use the exact address that Swarmdeck printed at startup.',
   })
 
-const missingToken = (given: string | null): AppError =>
+const tokenError = (presentedToken: string | null): AppError =>
   new AppError(
     'rpc.forbidden',
-    given === null ? 'The token is missing.' : 'The token is wrong, was revoked or has expired.',
-    { hint: 'Send it as Authorization: Bearer TOKEN; the program printed it when it started.' },
+    presentedToken === null ? 'The token is missing.' : 'The token is invalid, revoked or expired.',
+    { hint: 'Send it as Authorization: Bearer TOKEN. Swarmdeck printed the token at startup.' },
   )
 
-/** For the list of people, as in `Firefox from 10.20.0.40`. */
-function whereFrom({ headers, socket }: IncomingMessage): string {
+/** Describes the client for the list of people, such as `Firefox from 10.20.0.40`. */
+function describeClient({ headers, socket }: IncomingMessage): string {
   const agent = headers['user-agent'] ?? ''
   const browsers = { Edge: /\bEdg\//, Firefox: /\bFirefox\//, Chrome: /Chrome\//, Safari: /\bSafari\// }
-  const program = Object.entries(browsers).find(([, mark]) => mark.test(agent))?.[0] ?? 'REST'
+  const clientName = Object.entries(browsers).find(([, pattern]) => pattern.test(agent))?.[0] ?? 'REST'
   const address = (socket.remoteAddress ?? '').replace('::ffff:', '')
-  return address === '' || isLoopback(address) ? program : `${program} from ${address}`
+  return address === '' || isLoopback(address) ? clientName : `${clientName} from ${address}`
 }

@@ -1,33 +1,32 @@
-// The live picture of one cluster: follows `cluster.watch` while somebody looks, and for a while after, so that going
-// back and forth between clusters does not read everything again.
+// The live state of one cluster. It follows `cluster.watch` while in use and for a while afterward, so that switching
+// between clusters does not reload everything.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Connection, LinkState } from '../../shared/model/connection.ts'
-import { applyChanges, emptyPicture, type ClusterObjects, type PictureState } from './applyChanges.ts'
+import { applyChanges, emptySnapshot, type ClusterObjects, type SnapshotState } from './applyChanges.ts'
 import { followStream } from './followStream.ts'
 import { frameBatch } from './frameBatch.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './transportStatus.ts'
 
-/** A cluster as it stands on the screen. */
-export interface ClusterPicture extends ClusterObjects {
+export interface ClusterSnapshot extends ClusterObjects {
   readonly connection: Connection
   readonly link: LinkState
   /** Whether everything was read at least once; until then lists may be incomplete. */
   readonly synced: boolean
-  /** Whether the picture follows the cluster at this moment. While false it is as of `asOf`. */
+  /** Whether updates are currently arriving. If false, `asOf` is the time of the data. */
   readonly live: boolean
   readonly asOf: string | null
-  /** The link is up but there is no swarm to show, or the stream failed. */
+  /** Set if the connection works but there is no swarm, or if the stream failed. */
   readonly problem: AppErrorData | null
 }
 
-export interface ClusterStore extends LiveValue<ClusterPicture> {
-  /** Keeps the picture live until the returned function is called. */
+export interface ClusterStore extends LiveValue<ClusterSnapshot> {
+  /** Keeps the state live until the returned function is called. */
   acquire(): () => void
-  /** What the list of connections says of this one. */
+  /** Applies this cluster's entry from the connection list. */
   setConnection(connection: Connection, link: LinkState): void
-  /** Asks for the whole picture again, after an error that ended it. */
+  /** Reopens the stream and reloads the state after an error. */
   restart(): void
   close(): void
 }
@@ -35,41 +34,42 @@ export interface ClusterStore extends LiveValue<ClusterPicture> {
 export interface ClusterStoreDeps {
   /** Opens `cluster.watch` of this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterChange>
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
   readonly connection: Connection
   readonly link: LinkState
   readonly onChanges: (connectionId: string, changes: readonly ClusterChange[]) => void
 }
 
-const lingerMs = 60_000
-/** A large swarm arrives in hundreds of parts: the page would do nothing else than draw each of them. */
-const fillingMs = 300
+const LINGER_MS = 60_000
+/** A large swarm loads in hundreds of chunks, and rendering each of them would block the UI. */
+const LOADING_THROTTLE_MS = 300
 
 export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const { watch, wire, onChanges } = deps
   const connectionId = deps.connection.id
   let connection = deps.connection
   let listedLink = deps.link
-  let state: PictureState = emptyPicture
+  let state: SnapshotState = emptySnapshot
   let streamError: AppErrorData | null = null
   let users = 0
   let stopFollowing: (() => void) | null = null
   let linger: ReturnType<typeof setTimeout> | undefined
 
-  const picture = liveValue<ClusterPicture>(draw())
-  const publish = () => picture.set(draw())
+  const snapshot = liveValue<ClusterSnapshot>(buildSnapshot())
+  const publish = () => snapshot.set(buildSnapshot())
   const batch = frameBatch<ClusterChange>(
     (changes) => {
       state = applyChanges(state, changes)
       publish()
       onChanges(connectionId, changes)
     },
-    () => (state.shown.services.length > 0 && (!state.synced || state.next !== null) ? fillingMs : 0),
+    () =>
+      state.shown.services.length > 0 && (!state.synced || state.next !== null) ? LOADING_THROTTLE_MS : 0,
   )
-  const leaveWire = wire.subscribe(publish)
+  const unsubscribeTransport = wire.subscribe(publish)
 
-  function draw(): ClusterPicture {
-    // The stream tells the link at the moment of its items; while none runs the list of connections knows better.
+  function buildSnapshot(): ClusterSnapshot {
+    // The stream's connection state is in sync with its data. Without a stream, the connection list is more current.
     const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
     const problem = state.problem ?? streamError
     return {
@@ -110,8 +110,8 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   }
 
   return {
-    get: picture.get,
-    subscribe: picture.subscribe,
+    get: snapshot.get,
+    subscribe: snapshot.subscribe,
     acquire() {
       users += 1
       clearTimeout(linger)
@@ -121,7 +121,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
         if (!held) return
         held = false
         users -= 1
-        if (users === 0) linger = setTimeout(unfollow, lingerMs)
+        if (users === 0) linger = setTimeout(unfollow, LINGER_MS)
       }
     },
     setConnection(next, link) {
@@ -139,7 +139,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
       clearTimeout(linger)
       unfollow()
       batch.close()
-      leaveWire()
+      unsubscribeTransport()
     },
   }
 }

@@ -1,40 +1,40 @@
-// Keeps one stream of the program open: reopens it after the wire was lost, and after errors that may pass.
+// Keeps an RPC stream open, reopening it with backoff after a disconnect or an error.
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './transportStatus.ts'
 import { pause } from '../../shared/util/pause.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 
-export interface Follow<T> {
+export interface FollowOptions<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
-  /** Where it answers a promise, the next item waits for that. */
+  /** If this returns a promise, the next item waits for it. */
   readonly onItem: (item: T) => void | Promise<void>
-  /** What went wrong; null once an item arrived again. Losing the wire is not told: the wire's own state tells it. */
+  /** Called with null after recovery. Disconnects are not reported here, because the transport status covers them. */
   readonly onError?: (error: AppErrorData | null) => void
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
 }
 
-const firstWaitMs = 500
-const longestWaitMs = 15_000
+const INITIAL_RETRY_DELAY_MS = 500
+const MAX_RETRY_DELAY_MS = 15_000
 
 /** Follows until the returned function is called. */
-export function followStream<T>({ open, onItem, onError, wire }: Follow<T>): () => void {
+export function followStream<T>({ open, onItem, onError, wire }: FollowOptions<T>): () => void {
   const stop = new AbortController()
   void keepOpen()
   return () => stop.abort()
 
   async function keepOpen(): Promise<void> {
-    let waitMs = firstWaitMs
+    let waitMs = INITIAL_RETRY_DELAY_MS
     while (!stop.signal.aborted) {
-      await wireOpen(wire, stop.signal)
+      await waitForTransport(wire, stop.signal)
       if (stop.signal.aborted) return
       try {
-        let failedBefore = waitMs > firstWaitMs
+        let failedBefore = waitMs > INITIAL_RETRY_DELAY_MS
         for await (const item of open(stop.signal)) {
           if (stop.signal.aborted) return
           if (failedBefore) onError?.(null)
           failedBefore = false
-          waitMs = firstWaitMs
+          waitMs = INITIAL_RETRY_DELAY_MS
           const done = onItem(item)
           if (done !== undefined) await done
         }
@@ -44,25 +44,24 @@ export function followStream<T>({ open, onItem, onError, wire }: Follow<T>): () 
         if (data.code !== 'rpc.disconnected') onError?.(data)
       }
       await pause(waitMs, stop.signal)
-      waitMs = Math.min(waitMs * 2, longestWaitMs)
+      waitMs = Math.min(waitMs * 2, MAX_RETRY_DELAY_MS)
     }
   }
 }
 
-/** Any thrown thing as the data of an AppError. */
 export function errorData(error: unknown): AppErrorData {
   if (error instanceof AppError) return error.toData()
   return new AppError('internal', errorMessage(error)).toData()
 }
 
-/** Resolves when the page's line to the program stands, or the signal fires. */
-export async function wireOpen(wire: LiveValue<WireStatus>, signal: AbortSignal): Promise<void> {
+/** Resolves when the transport is open or the signal aborts. */
+export async function waitForTransport(wire: LiveValue<TransportStatus>, signal: AbortSignal): Promise<void> {
   if (wire.get().state === 'open') return
   const { promise, resolve } = Promise.withResolvers<void>()
-  const leave = wire.subscribe(() => {
+  const unsubscribe = wire.subscribe(() => {
     if (wire.get().state === 'open') resolve()
   })
   signal.addEventListener('abort', () => resolve(), { once: true })
   await promise
-  leave()
+  unsubscribe()
 }

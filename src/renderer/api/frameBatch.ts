@@ -1,20 +1,20 @@
-// Gathers what arrives between two frames, so that a burst of changes costs one render.
+// Batches items per animation frame, so that a burst of changes causes one render.
 
 export interface FrameBatch<T> {
   readonly add: (item: T) => void
   readonly close: () => void
 }
 
-/** Hidden windows draw no frames; a timer then takes over so that nothing piles up. */
-const hiddenMs = 250
+/** Hidden windows get no animation frames, so a timer flushes the batch instead. */
+const HIDDEN_FLUSH_MS = 250
 
 /**
  * Calls `apply` with everything that was added since the last frame.
- * @param restMs so long it waits instead; 0: for the next frame
+ * @param getDelayMs returns a delay to use instead of the next frame, or 0
  */
 export function frameBatch<T>(
   apply: (items: readonly T[]) => void,
-  restMs: () => number = () => 0,
+  getDelayMs: () => number = () => 0,
 ): FrameBatch<T> {
   let waiting: T[] = []
   let frame = 0
@@ -32,9 +32,9 @@ export function frameBatch<T>(
     add(item) {
       waiting.push(item)
       if (timer !== undefined) return
-      const rest = restMs()
-      if (rest === 0) frame = requestAnimationFrame(flush)
-      timer = setTimeout(flush, rest || hiddenMs)
+      const delayMs = getDelayMs()
+      if (delayMs === 0) frame = requestAnimationFrame(flush)
+      timer = setTimeout(flush, delayMs || HIDDEN_FLUSH_MS)
     },
     close() {
       cancelAnimationFrame(frame)

@@ -1,4 +1,4 @@
-// The newest item of a stream of the program, kept open while the caller is on the screen.
+// Returns the latest item of an RPC stream, which stays open while the component is mounted.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../shared/errors.ts'
 import { useApi } from './ApiProvider.tsx'
@@ -7,29 +7,33 @@ import { followStream } from './followStream.ts'
 export interface Latest<T> {
   /** null until the first item. */
   readonly value: T | null
-  /** What went wrong last; the value before it stays. */
+  /** The last error. `value` keeps the previous item. */
   readonly error: AppErrorData | null
 }
 
-interface Held<T> extends Latest<T> {
-  /** The stream that it came from: a value of an earlier one is none. */
-  readonly of: unknown
+interface StreamState<T> extends Latest<T> {
+  /** Identifies the source stream, so that values from a previous stream are ignored. */
+  readonly source: unknown
 }
 
-/** @param open opens the stream; another function is another stream, so wrap it in `useCallback` */
+/** @param open must be stable (use `useCallback`), because a new function opens a new stream */
 export function useLatest<T>(open: (signal: AbortSignal) => AsyncIterable<T>): Latest<T> {
   const { wire } = useApi()
-  const [held, setHeld] = useState<Held<T>>({ of: open, value: null, error: null })
+  const [state, setState] = useState<StreamState<T>>({ source: open, value: null, error: null })
   useEffect(
     () =>
       followStream<T>({
         wire,
         open,
-        onItem: (value) => setHeld({ of: open, value, error: null }),
+        onItem: (value) => setState({ source: open, value, error: null }),
         onError: (error) =>
-          setHeld((before) => ({ of: open, value: before.of === open ? before.value : null, error })),
+          setState((before) => ({
+            source: open,
+            value: before.source === open ? before.value : null,
+            error,
+          })),
       }),
     [wire, open],
   )
-  return held.of === open ? held : { value: null, error: null }
+  return state.source === open ? state : { value: null, error: null }
 }

@@ -1,13 +1,12 @@
-// The colour of every role in both schemes. The one place where a colour is written down; all else names a role.
+// The light and dark color of every role. Components refer to roles instead of literal colors.
 
-/** A pair of colours: what a role is in the light and in the dark scheme. */
-interface Pair {
+interface ColorPair {
   readonly light: string
   readonly dark: string
 }
-const pair = (light: string, dark: string): Pair => ({ light, dark })
+const pair = (light: string, dark: string): ColorPair => ({ light, dark })
 
-/** Role to colour. The name becomes the CSS variable `--sd-<name>`. */
+/** Each role becomes the CSS variable `--sd-<name>`. */
 export const roles = {
   canvas: pair('#F4F7F8', '#10171A'),
   surface: pair('#FFFFFF', '#172023'),
@@ -56,9 +55,9 @@ export const roles = {
   'chart-4': pair('#2F5F8C', '#9DCAF8'),
   'chart-5': pair('#96334B', '#BE5D75'),
   'chart-6': pair('#7F8700', '#928E00'),
-} as const satisfies Readonly<Record<string, Pair>>
+} as const satisfies Readonly<Record<string, ColorPair>>
 
 export type Role = keyof typeof roles
 
-/** The CSS value that resolves to a role in the scheme of the page. */
+/** Resolves to the role's color in the active scheme. */
 export const role = (name: Role): string => `var(--sd-${name})`

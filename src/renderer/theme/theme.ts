@@ -1,4 +1,4 @@
-// The Mantine theme: scales, palettes, and how each component of Mantine is dressed.
+// The Mantine theme: scales, palettes and component defaults.
 import {
   ActionIcon,
   Badge,
@@ -22,7 +22,7 @@ import {
   Tabs,
   Tooltip,
 } from '@mantine/core'
-import { searched } from '../ui/searched.ts'
+import { searchableSelectProps } from '../ui/searchableSelectProps.ts'
 import { variantColorResolver } from './variantColors.ts'
 import classes from './mantine.module.css'
 
@@ -158,11 +158,11 @@ export const theme = createTheme({
       ...dropdown,
       defaultProps: {
         checkIconPosition: 'right',
-        limit: searched.limit,
-        nothingFoundMessage: searched.nothingFoundMessage,
+        limit: searchableSelectProps.limit,
+        nothingFoundMessage: searchableSelectProps.nothingFoundMessage,
       },
     }),
-    TagsInput: { defaultProps: { limit: searched.limit } },
+    TagsInput: { defaultProps: { limit: searchableSelectProps.limit } },
     Checkbox: Checkbox.extend({
       defaultProps: { size: 'sm', iconColor: 'var(--sd-on-accent)', color: 'var(--sd-accent)' },
       classNames: { body: classes.checkboxBody, input: classes.checkboxInput, label: classes.checkboxLabel },
@@ -195,14 +195,14 @@ export const theme = createTheme({
     Modal: Modal.extend({
       defaultProps: {
         centered: true,
-        // The page as a whole never scrolls, and the lock has Chromium work out all its styles again.
+        // The document never scrolls, and locking it makes Chromium recalculate all styles.
         lockScroll: false,
         radius: 'lg',
         size: 520,
         overlayProps: { color: 'var(--sd-overlay)', backgroundOpacity: 1, className: classes.overlay ?? '' },
         transitionProps: { transition: 'pop', duration: 120 },
         closeButtonProps: { 'aria-label': 'Close' },
-        // Within a dialog it is no banner of the page.
+        // Prevents the dialog header from becoming a banner landmark.
         attributes: { header: { role: 'presentation' } },
       },
       classNames: {

@@ -1,5 +1,5 @@
-// What stands in a dialog that asks before something happens: consequences computed from the live state, the command, a
-// typed name where it cannot be undone. Focus goes to the field, else to the safe button, never to a destructive one.
+// The body of a confirmation dialog: the consequences, the command and, for irreversible actions, a name to type. Initial
+// focus goes to a field or to Cancel, never to a destructive button.
 import { Button, TextInput } from '@mantine/core'
 import {
   useEffect,
@@ -16,49 +16,48 @@ import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from './CommandLine.tsx'
 import { ErrorNotice } from './ErrorNotice.tsx'
 import { StatusGlyph } from './StatusGlyph.tsx'
-import { useSteadyDialog } from './useSteadyDialog.ts'
+import { useDialogAnchor } from './useDialogAnchor.ts'
 import classes from './ConfirmDialog.module.css'
 
 export interface ConfirmFormProps {
   readonly onClose: () => void
-  /** Told what was typed; empty where no name is asked for. */
+  /** Receives the typed name, or an empty string if none is required. */
   readonly onConfirm: (typed: string) => void
   readonly intro?: ReactNode
   readonly consequences?: readonly Consequence[]
-  /** Settings that change, with their values now and after. */
+  /** The changed settings with their old and new values. */
   readonly changed?: readonly PlanField[]
   readonly commands?: readonly string[]
-  /** There may be many: only the first is shown. */
+  /** Shows only the first command. */
   readonly foldCommands?: boolean
-  /** The name to type before the button works; null: none. */
+  /** The name that the user must type to enable the confirm button. */
   readonly typedName?: string | null
-  /** Faint, bottom left, as in `Can be undone with Promote`. */
+  /** A footer note, such as `Can be undone with Promote`. */
   readonly note?: string | null
-  /** Verb and thing. */
+  /** The confirm button's label: a verb and its object. */
   readonly confirm: string
   readonly destructive?: boolean
-  /** Runs: the buttons wait. */
+  /** Shows a loading state while the action runs. */
   readonly busy?: boolean
-  /** Why the button does not work now, said in the note's place; null: it works. */
+  /** Disables the confirm button and replaces the note with this reason. */
   readonly blocked?: string | null
-  /** The button waits without a word, because a field says what is wrong or the state is still being read. */
+  /** Disables the confirm button without a reason, for example while loading or while a field shows an error. */
   readonly waiting?: boolean
-  /** It waits only for an answer that is on its way: Enter is kept for it. */
-  readonly coming?: boolean
+  /** The button is only waiting for a response. Pressing Enter queues the confirmation. */
+  readonly pending?: boolean
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
-  /** Beneath the error: what goes on past it. */
+  /** Shown below the error, for ways to continue despite it. */
   readonly afterError?: ReactNode
-  /** Fields that the intro and the consequences follow from: above them, so that new words do not push them down. */
+  /** Fields that affect the intro and consequences. They come first so that they do not move when that text changes. */
   readonly fields?: ReactNode
   /** Other fields, between the consequences and the command. The first with `data-autofocus` gets the focus. */
   readonly children?: ReactNode
-  /** True where `fields` or `children` hold the field to focus. */
+  /** Set if `fields` or `children` contains the field to focus. */
   readonly hasField?: boolean
 }
 
-/** The one shape of a question. */
 export function ConfirmForm({
   onClose,
   onConfirm,
@@ -74,7 +73,7 @@ export function ConfirmForm({
   busy = false,
   blocked = null,
   waiting = false,
-  coming = false,
+  pending = false,
   error = null,
   errorTitle,
   errorAction,
@@ -84,34 +83,34 @@ export function ConfirmForm({
   hasField = false,
 }: ConfirmFormProps) {
   const [typed, setTyped] = useState('')
-  const foot = useSteadyDialog()
+  const footer = useDialogAnchor()
   const isNamed = typedName === null || typed.trim() === typedName
   const canConfirm = isNamed && !busy && !waiting && blocked === null
-  // Enter right after typing, before what it would do is computed.
-  const [isKept, setKept] = useState(false)
+  // True if the user pressed Enter before the preview was ready.
+  const [isQueued, setQueued] = useState(false)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     if (canConfirm) onConfirm(typed)
   }
-  // A browser drops Enter while the form's button is disabled.
-  const keepEnter = (event: KeyboardEvent) => {
+  // Browsers ignore Enter while the submit button is disabled.
+  const queueEnter = (event: KeyboardEvent) => {
     const isField = event.target instanceof HTMLInputElement && event.target.type !== 'checkbox'
-    if (event.key !== 'Enter' || !isField || !coming || busy || blocked !== null) return
+    if (event.key !== 'Enter' || !isField || !pending || busy || blocked !== null) return
     event.preventDefault()
-    setKept(true)
+    setQueued(true)
   }
-  // What turns out to do harm is looked at first.
-  const isAgreed = isKept && !coming && canConfirm && !destructive
-  if (isKept && !coming && !isAgreed) setKept(false)
-  const confirmKept = useEffectEvent(() => onConfirm(typed))
+  // A queued Enter never confirms a destructive action, because the user has not seen its preview.
+  const shouldConfirm = isQueued && !pending && canConfirm && !destructive
+  if (isQueued && !pending && !shouldConfirm) setQueued(false)
+  const confirmQueued = useEffectEvent(() => onConfirm(typed))
   useEffect(() => {
-    if (isAgreed) confirmKept()
-  }, [isAgreed])
+    if (shouldConfirm) confirmQueued()
+  }, [shouldConfirm])
   return (
     <form
       onSubmit={submit}
-      onKeyDown={keepEnter}
-      onChange={() => setKept(false)}
+      onKeyDown={queueEnter}
+      onChange={() => setQueued(false)}
       className={classes.form}
       data-fields-first={Boolean(fields) || undefined}
       noValidate
@@ -127,7 +126,7 @@ export function ConfirmForm({
         <ul className={classes.consequences}>
           {consequences.map((each) => (
             <li key={`${each.text}${each.detail}`}>
-              <StatusGlyph status={each.tone} size={14} isStill />
+              <StatusGlyph status={each.tone} size={14} isStatic />
               <span>
                 <b>{each.text}</b>
                 {each.detail !== '' && ` ${each.detail}`}
@@ -161,7 +160,7 @@ export function ConfirmForm({
         />
       )}
       {error !== null && afterError}
-      <div className={classes.foot} ref={foot}>
+      <div className={classes.foot} ref={footer}>
         <span className={classes.note}>{blocked ?? note}</span>
         <Button
           variant="default"
@@ -175,8 +174,8 @@ export function ConfirmForm({
           type="submit"
           size="md"
           {...(destructive ? { color: 'red' } : {})}
-          disabled={!canConfirm && !busy && !isKept}
-          loading={busy || isKept}
+          disabled={!canConfirm && !busy && !isQueued}
+          loading={busy || isQueued}
         >
           {confirm}
         </Button>

@@ -1,17 +1,17 @@
-// Which files of a Git repository are meant.
+// Form fields for a Git repository, ref and path.
 import { TextInput } from '@mantine/core'
 import { PathInput } from './PathInput.tsx'
 import classes from './GitFields.module.css'
 
-export interface GitPlace {
+export interface GitLocation {
   readonly url: string
   readonly ref: string
   readonly path: string
 }
 
 export interface GitFieldsProps {
-  readonly value: GitPlace
-  readonly onChange: (part: Partial<GitPlace>) => void
+  readonly value: GitLocation
+  readonly onChange: (change: Partial<GitLocation>) => void
 }
 
 export function GitFields({ value, onChange }: GitFieldsProps) {
@@ -21,7 +21,7 @@ export function GitFields({ value, onChange }: GitFieldsProps) {
       <PathInput
         kind="folder"
         label="Repository"
-        description="Cloned with the git, keys and logins of the machine that runs Swarmdeck; or a folder there."
+        description="A Git URL, or a folder on the computer that runs Swarmdeck. Cloning uses that computer’s Git, SSH keys and credentials."
         placeholder="https://github.com/example/shop.git"
         value={value.url}
         onChange={(url) => onChange({ url })}

@@ -1,4 +1,4 @@
-// An image reference: registry faint, name strong, tag, and seven characters of the digest. Whole on hover and on copy.
+// Shows an image reference with a dimmed registry and a seven-character digest. The tooltip has the full reference.
 import { imageParts } from './format.ts'
 import classes from './ImageName.module.css'
 
@@ -6,25 +6,25 @@ export interface ImageNameProps {
   readonly image: string
 }
 
-/** The reference in mono, in four tones. Where there is no room for all of it, the registry is cut off first. */
+/** If space is short, the registry is truncated first. */
 export function ImageName({ image }: ImageNameProps) {
-  const parts = imageParts(image)
-  const rest = [parts.name, parts.tag, parts.digest].filter((each) => each !== '').join(' ').length
+  const parsed = imageParts(image)
+  const rest = [parsed.name, parsed.tag, parsed.digest].filter((each) => each !== '').join(' ').length
   return (
     <span className={classes.image} title={image}>
-      {parts.registry !== '' && (
+      {parsed.registry !== '' && (
         <span className={classes.registry} style={{ maxWidth: `max(3ch, calc(100% - ${rest}ch))` }}>
-          {parts.registry}
+          {parsed.registry}
         </span>
       )}
-      <span className={classes.name}>{parts.name}</span>
-      {parts.tag !== '' && <span className={classes.tag}>:{parts.tag}</span>}
-      {parts.digest !== '' && <span className={classes.faint}>@{parts.digest}</span>}
+      <span className={classes.name}>{parsed.name}</span>
+      {parsed.tag !== '' && <span className={classes.tag}>:{parsed.tag}</span>}
+      {parsed.digest !== '' && <span className={classes.faint}>@{parsed.digest}</span>}
     </span>
   )
 }
 
-/** How many characters it shows. */
+/** The number of characters that `ImageName` renders. */
 export const imageLength = (image: string): number => {
   const digest = image.indexOf('@')
   return digest < 0 ? image.length : digest + 8

@@ -2,28 +2,28 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link, Navigate } from 'react-router'
-import type { TargetKind } from '../../shared/actions/describe.ts'
+import type { TargetKind } from '../../shared/actions/describeAction.ts'
 import { useConnectionId, useOperations } from '../api/cluster.ts'
 import { EmptyState } from './EmptyState.tsx'
 
 export interface NotFoundProps {
   readonly kind: TargetKind
-  /** Its name or id, as in the address of the page. */
+  /** The name or ID from the URL. */
   readonly reference: string
-  /** The page that lists its kind, as in `nodes`. */
+  /** The list page for this kind of object, such as `nodes`. */
   readonly list: { readonly to: string; readonly name: string }
-  /** Instead of the way to the list. */
+  /** Replaces the link to the list. */
   readonly action?: ReactNode
-  /** What may have happened to it. */
+  /** Replaces the default explanation. */
   readonly children?: ReactNode
 }
 
 export function NotFound({ kind, reference, list, action, children }: NotFoundProps) {
   const connectionId = useConnectionId()
   const isRemoved = useOperations().some(
-    ({ action: did, target, connectionId: there }) =>
-      did.kind.endsWith('.remove') &&
-      there === connectionId &&
+    ({ action: operationAction, target, connectionId: operationConnectionId }) =>
+      operationAction.kind.endsWith('.remove') &&
+      operationConnectionId === connectionId &&
       target.kind === kind &&
       (target.id === reference || target.name === reference),
   )
@@ -40,7 +40,7 @@ export function NotFound({ kind, reference, list, action, children }: NotFoundPr
         )
       }
     >
-      {children ?? 'It may have been removed meanwhile, or the address is mistyped.'}
+      {children ?? 'It may have been removed, or the URL may be wrong.'}
     </EmptyState>
   )
 }

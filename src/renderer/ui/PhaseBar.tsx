@@ -1,13 +1,12 @@
-// A bar by phase, for more tasks than cells could show.
+// A stacked bar of task phases, used if there are too many tasks for a honeycomb.
 import { phaseOrder, phaseSummary, type PhaseCounts } from './phases.ts'
-import classes from './Comb.module.css'
+import classes from './Honeycomb.module.css'
 
 export interface PhaseBarProps {
   readonly counts: PhaseCounts
   readonly label: string
 }
 
-/** One bar, a part for each phase, as long as its share. */
 export function PhaseBar({ counts, label }: PhaseBarProps) {
   return (
     <div

@@ -1,6 +1,6 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { renderPage } from '../../testing/renderer/testRender.tsx'
+import { renderPage } from '../../testing/renderer/renderPage.tsx'
 import { SimpleTable, type SimpleTableProps } from './SimpleTable.tsx'
 
 const Services = (props: Partial<SimpleTableProps<string>>) => (
@@ -36,7 +36,7 @@ it('exposes headers, cells and the scroll region to assistive technology', () =>
 it('omits the header row without labels, and the table without rows', () => {
   const page = renderPage(<Services />)
   expect(getTexts('row')).toEqual(['web', 'db'])
-  page.show(<Services rows={[]} />)
+  page.rerender(<Services rows={[]} />)
   expect(screen.queryByRole('table')).toBeNull()
   expect(getTexts('paragraph')).toEqual(['No services'])
 })

@@ -1,4 +1,4 @@
-// The glyph of a status. Each silhouette differs without colour; what is cut out takes the colour of the ground.
+// Status icons. Each has a distinct shape, so it can be recognized without color.
 import type { ReactNode } from 'react'
 import type { Status } from './status.ts'
 import classes from './StatusGlyph.module.css'
@@ -7,15 +7,15 @@ export interface StatusGlyphProps {
   readonly status: Status
   /** Pixels, 12 to 16. */
   readonly size?: number
-  /** Only where no word stands beside it. */
+  /** Set this only if no text label is next to the icon. */
   readonly label?: string
-  /** What is busy is yet to come, or over: nothing turns. */
-  readonly isStill?: boolean
+  /** Uses a static `busy` icon, for work that is planned or already finished. */
+  readonly isStatic?: boolean
 }
 
 const shapes: Readonly<Record<Status, ReactNode>> = {
   ok: (
-    // One element: nearly every row of a list has it.
+    // A single path, because nearly every list row renders this icon.
     <path
       fill="none"
       stroke="currentColor"
@@ -84,15 +84,14 @@ const shapes: Readonly<Record<Status, ReactNode>> = {
   ),
 }
 
-const stillBusy = (
+const staticBusy = (
   <g fill="none" stroke="currentColor" strokeWidth="1.6" strokeLinecap="round" strokeLinejoin="round">
     <circle cx="8" cy="8" r="6" />
     <path d="m7 5.5 2.6 2.5L7 10.5" />
   </g>
 )
 
-/** One of seven silhouettes in the colour of its status. */
-export function StatusGlyph({ status, size = 14, label, isStill = false }: StatusGlyphProps) {
+export function StatusGlyph({ status, size = 14, label, isStatic = false }: StatusGlyphProps) {
   return (
     <svg
       className={classes.glyph}
@@ -102,7 +101,7 @@ export function StatusGlyph({ status, size = 14, label, isStill = false }: Statu
       viewBox="0 0 16 16"
       {...(label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label })}
     >
-      {isStill && status === 'busy' ? stillBusy : shapes[status]}
+      {isStatic && status === 'busy' ? staticBusy : shapes[status]}
     </svg>
   )
 }

@@ -1,46 +1,46 @@
-// Opens a dialog that outlives the part of the page that asked for it: what it does may take that part away.
+// Opens a dialog outside the caller's component tree, because the dialog's action may unmount the caller.
 import { modals } from '@mantine/modals'
 import type { ReactNode } from 'react'
 
 export interface DialogControl {
   readonly close: () => void
   readonly setTitle: (title: string) => void
-  /** True: only its own buttons close it, no key and no click beside it. */
-  readonly hold: (isHeld: boolean) => void
+  /** While locked, only the dialog's own buttons close it. Escape and outside clicks do not. */
+  readonly setLocked: (isLocked: boolean) => void
 }
 
-let opened = 0
+let dialogCount = 0
 
-/** @param title until the content knows a better one @param size pixels */
+/** @param title the initial title @param size the width in pixels */
 export function openDialog(title: string, content: (control: DialogControl) => ReactNode, size = 520): void {
-  opened += 1
-  const modalId = `dialog-${opened}`
-  leaveMenu()
-  let isHeld = false
-  // Going back shows another page, which the dialog has nothing to do with.
-  const leave = (): void => {
-    if (!isHeld) modals.close(modalId)
+  dialogCount += 1
+  const modalId = `dialog-${dialogCount}`
+  focusMenuButton()
+  let isLocked = false
+  // Close on back navigation, because the dialog belongs to the page being left.
+  const onPopState = (): void => {
+    if (!isLocked) modals.close(modalId)
   }
-  window.addEventListener('popstate', leave)
+  window.addEventListener('popstate', onPopState)
   modals.open({
     modalId,
-    onClose: () => window.removeEventListener('popstate', leave),
+    onClose: () => window.removeEventListener('popstate', onPopState),
     title,
     size,
     withCloseButton: false,
     children: content({
       close: () => modals.close(modalId),
       setTitle: (next) => modals.updateModal({ modalId, title: next }),
-      hold: (held) => {
-        isHeld = held
-        modals.updateModal({ modalId, closeOnEscape: !held, closeOnClickOutside: !held })
+      setLocked: (locked) => {
+        isLocked = locked
+        modals.updateModal({ modalId, closeOnEscape: !locked, closeOnClickOutside: !locked })
       },
     }),
   })
 }
 
-/** The dialog gives the focus back to where it was. An item of a menu is gone by then, so the menu's button has it. */
-function leaveMenu(): void {
+/** A dialog restores focus when it closes. A menu item no longer exists by then, so focus the menu's button first. */
+function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')
   if (button) document.getElementById(button)?.focus()
 }

@@ -1,25 +1,25 @@
-// Hands a file over to the user, in both hosts alike.
+// File downloads that work in both the desktop app and the browser.
 
-/** A link that is pressed at once: the browser asks where to, or saves among the downloads. */
+/** Clicks a temporary link, so the browser prompts for a location or saves to its downloads folder. */
 export function saveFile(file: Blob, name: string): void {
   const url = URL.createObjectURL(file)
   const link = document.createElement('a')
   link.href = url
   link.download = name
   link.click()
-  // The download has begun by then; the memory is given back.
+  // Free the memory once the download has had time to start.
   setTimeout(() => URL.revokeObjectURL(url), 60_000)
 }
 
-export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
+export function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
   const text = atob(base64)
   const bytes = new Uint8Array(text.length)
   for (let index = 0; index < text.length; index += 1) bytes[index] = text.charCodeAt(index)
   return bytes
 }
 
-/** By the browser's own means, which are many times faster than `btoa`. */
-export function base64Of(blob: Blob): Promise<string> {
+/** FileReader is many times faster than `btoa`. */
+export function encodeBase64(blob: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
     const reader = new FileReader()
     reader.addEventListener('load', () => {

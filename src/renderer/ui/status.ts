@@ -1,4 +1,4 @@
-// The seven statuses of the look, and which one a service, node or task has, with its word.
+// Maps the state of services, nodes and tasks to the UI's seven statuses and their labels.
 import { assertNever } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { ServiceHealth } from '../../shared/model/service.ts'
@@ -7,13 +7,12 @@ import { mayStillRun, type Task, type TaskPhase } from '../../shared/model/task.
 
 export type Status = 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'done' | 'idle'
 
-/** A status with the word that always stands beside its glyph. */
-export interface StatusAndWord {
+export interface LabeledStatus {
   readonly status: Status
   readonly word: string
 }
 
-const healthWords: Readonly<Record<ServiceHealth, StatusAndWord>> = {
+const healthLabels: Readonly<Record<ServiceHealth, LabeledStatus>> = {
   running: { status: 'ok', word: 'Running' },
   starting: { status: 'busy', word: 'Starting' },
   crashLooping: { status: 'bad', word: 'Crash looping' },
@@ -25,22 +24,21 @@ const healthWords: Readonly<Record<ServiceHealth, StatusAndWord>> = {
   stopped: { status: 'idle', word: 'Stopped' },
 }
 
-/** The word for a service's or stack's health. */
-export const healthStatus = (health: ServiceHealth): StatusAndWord => healthWords[health]
+export const healthStatus = (health: ServiceHealth): LabeledStatus => healthLabels[health]
 
-/** A service: `Down` where it should run and nothing does, else the word of its health. */
-export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): StatusAndWord {
+/** `Down` if the service should be running but no task is. Otherwise its health. */
+export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): LabeledStatus {
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
-  return isDown ? { status: 'bad', word: 'Down' } : healthWords[service.health]
+  return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]
 }
 
-/** A node: out of reach before anything else, then what was asked of it, then ready. */
+/** Reachability takes precedence over availability. */
 export function nodeStatus(
   node: Pick<SwarmNode, 'state' | 'availability' | 'manager'>,
   runningTasks = 0,
-): StatusAndWord {
+): LabeledStatus {
   if (node.state === 'down') return { status: 'bad', word: 'Down' }
-  if (node.state === 'disconnected') return { status: 'bad', word: 'Out of reach' }
+  if (node.state === 'disconnected') return { status: 'bad', word: 'Disconnected' }
   if (node.manager?.reachability === 'unreachable') return { status: 'bad', word: 'Unreachable' }
   if (node.availability === 'drain')
     return { status: 'hold', word: runningTasks > 0 ? 'Draining' : 'Drained' }
@@ -49,8 +47,7 @@ export function nodeStatus(
   return { status: 'ok', word: 'Ready' }
 }
 
-/** A task, by the engine's state and where it is heading. */
-export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>): StatusAndWord {
+export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>): LabeledStatus {
   switch (task.phase) {
     case 'stopping':
       return { status: 'hold', word: 'Stopping' }
@@ -61,7 +58,7 @@ export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>)
     case 'complete':
       return { status: 'done', word: 'Complete' }
     case 'starting':
-      return { status: 'busy', word: startingWords[task.state] ?? 'Starting' }
+      return { status: 'busy', word: startingLabels[task.state] ?? 'Starting' }
     case 'failed':
       return task.state === 'rejected'
         ? { status: 'bad', word: 'Rejected' }
@@ -75,19 +72,19 @@ export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>)
   }
 }
 
-const startingWords: Readonly<Partial<Record<Task['state'], string>>> = {
+const startingLabels: Readonly<Partial<Record<Task['state'], string>>> = {
   preparing: 'Preparing',
   assigned: 'Assigned',
   accepted: 'Accepted',
 }
 
-/** The status and the plural-free word of a comb cell's phase, as the legend names it. */
-export const phaseWords: Readonly<Record<TaskPhase, StatusAndWord>> = {
+/** The labels in honeycomb legends. */
+export const phaseLabels: Readonly<Record<TaskPhase, LabeledStatus>> = {
   running: { status: 'ok', word: 'Running' },
   starting: { status: 'busy', word: 'Starting' },
   stopping: { status: 'hold', word: 'Stopping' },
-  pending: { status: 'warn', word: 'Without a node' },
+  pending: { status: 'warn', word: 'Pending' },
   failed: { status: 'bad', word: 'Failed' },
   complete: { status: 'done', word: 'Complete' },
-  ended: { status: 'idle', word: 'Ended' },
+  ended: { status: 'idle', word: 'Stopped' },
 }

@@ -1,28 +1,31 @@
-// What makes, tests and restores backups of volumes and databases.
+// Actions that create, test and restore volume and database backups.
 import { z } from 'zod'
-import { dataSource, keepRule } from '../model/backup.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { dataSource, retentionPolicy } from '../model/backup.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { volumeName } from './storage.ts'
 
-const onVolume = on('volume')
-const onService = on('service')
-/** Copies of all clusters lie there. */
-const copy = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
-const count = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
+const onVolume = labelsFor('volume')
+const onService = labelsFor('service')
+/** A destination holds the backups of all clusters, so actions that use these fields are `isShared`. */
+const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
+const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
 
-/** One after the other; what fails does not keep the others from it. */
+/** Backs up the sources one at a time. A failure does not stop the remaining sources. */
 export const backUpData = describeAction(
   z.object({
     kind: z.literal('backup.create'),
-    /** Without any: all volumes and databases in use that are not excluded. */
+    /** If empty, all volumes and databases that are in use and not excluded. */
     sources: z.array(dataSource).max(2000),
-    /** Without sources: only those of this stack, as it is when the backup runs. */
+    /** If `sources` is empty, limits the backup to this stack as it is at run time. */
     stack: reference.optional(),
-    /** With sources: further selected services. Their unsupported mounts and unreachable nodes are reported, and none of their data is added. */
+    /**
+     * Other services selected along with `sources`. Their unsupported mounts and unreachable nodes are
+     * reported, but their data is not added.
+     */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
     /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */
-    keep: keepRule.optional(),
+    keep: retentionPolicy.optional(),
     /** In a rule: how often a new backup of each database is test-restored. The default is 7; 0 turns the test off. */
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume while it is read. Databases are dumped as they run. */
@@ -31,18 +34,18 @@ export const backUpData = describeAction(
   {
     verb: () => 'Back up',
     repeats: true,
-    words: ({ sources, stack, destination }) => {
+    labels: ({ sources, stack, destination }) => {
       const [first] = sources
       const name = first?.kind === 'volume' ? first.volume : first?.service
-      const what =
+      const subject =
         sources.length === 1 && name !== undefined
           ? name
           : sources.length === 0
             ? (stack ?? 'all data')
-            : count(sources.length)
+            : formatItemCount(sources.length)
       return (first?.kind === 'database' ? onService : onVolume)(
-        what,
-        `Backing up ${what}`,
+        subject,
+        `Backing up ${subject}`,
         `back up to ${destination}`,
       )
     },
@@ -50,38 +53,38 @@ export const backUpData = describeAction(
   },
 )
 
-/** Loads a copy into a scratch container without network, and asks it for what it holds. `copy: 'newest'` is for rules. */
-export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...copy }), {
+/** Restores into a temporary container without a network and checks the contents. Rules use `copy: 'newest'`. */
+export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...backupFields }), {
   isShared: true,
   verb: () => 'Test the backup of',
   repeats: true,
-  words: ({ name }) => onVolume(name, `Testing the backup of ${name}`, 'test whether the backup restores'),
+  labels: ({ name }) => onVolume(name, `Testing the backup of ${name}`, 'test whether the backup restores'),
   commands: () => [],
 })
 
 export const restoreBackup = describeAction(
   z.object({
     kind: z.literal('backup.restore'),
-    ...copy,
+    ...backupFields,
     into: z.discriminatedUnion('kind', [
-      /** `move`: services that use the old volume use the new one then. */
+      /** `move` switches services from the old volume to the new one. */
       z.object({
         kind: z.literal('newVolume'),
         volume: volumeName,
         node: reference,
         move: z.boolean().default(false),
       }),
-      /** The present data stays in a volume beside it. */
+      /** The current data is preserved in a separate volume. */
       z.object({ kind: z.literal('inPlace') }),
     ]),
-    /** Writes the volume and constraints of services that move into the files of their stacks, too, where those are known. */
+    /** Also writes the new volume and constraints of moved services to their stack files, if known. */
     stackFile: z.boolean().default(true),
     acceptDataLoss,
   }),
   {
     isShared: true,
     verb: () => 'Restore',
-    words: ({ name, into }) =>
+    labels: ({ name, into }) =>
       onVolume(
         name,
         `Restoring ${name}`,
@@ -94,14 +97,14 @@ export const restoreBackup = describeAction(
 export const removeBackups = describeAction(
   z.object({
     kind: z.literal('backup.remove'),
-    copies: z.array(z.object(copy)).min(1).max(10_000),
+    copies: z.array(z.object(backupFields)).min(1).max(10_000),
   }),
   {
     isShared: true,
     verb: () => 'Remove backups of',
-    words: ({ copies }) => {
+    labels: ({ copies }) => {
       const name = copies[0]?.name ?? ''
-      return onVolume(name, `Removing backups of ${name}`, `remove ${count(copies.length)}`)
+      return onVolume(name, `Removing backups of ${name}`, `remove ${formatItemCount(copies.length)}`)
     },
     commands: () => [],
   },

@@ -1,56 +1,59 @@
-// What changes the databases of apps.
+// Actions on app databases.
 import { z } from 'zod'
-import { databaseEngine, engines, majorOf, noVersion } from '../databases/databaseEngines.ts'
-import { passwordAs, usualName } from '../databases/databaseRecord.ts'
+import { databaseEngine, engines, majorOf, missingVersionMessage } from '../databases/databaseEngines.ts'
+import { passwordAs, defaultDatabaseName } from '../databases/databaseRecord.ts'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { volumeName } from './storage.ts'
 
-const onService = on('service')
+const onService = labelsFor('service')
 
-/** Its secret has a longer name, of at most 64 characters. */
+/** Leaves room for the name of the derived secret, which is limited to 64 characters. */
 const databaseName = z
   .string()
   .trim()
   .max(50, 'Use at most 50 characters.')
-  .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lower-case letters and digits, with single - between them.')
+  .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by single hyphens.')
 
-/** How the app is told. Left out, each is the default of a new database, or stays. */
-const access = {
-  /** What its variables begin with, as in `DATABASE`. */
+/** How the app receives its credentials. Omitted fields stay unchanged, or use defaults for a new database. */
+const accessFields = {
+  /** Prefix of the environment variables, such as `DATABASE`. */
   prefix: z
     .string()
     .trim()
-    .regex(/^[A-Z](?:[A-Z0-9_]{0,60}[A-Z0-9])?$/, 'Use capitals, digits and _, as in DATABASE.')
+    .regex(
+      /^[A-Z](?:[A-Z0-9_]{0,60}[A-Z0-9])?$/,
+      'Use uppercase letters, digits and underscores, such as DATABASE.',
+    )
     .optional(),
   passwordAs: passwordAs.optional(),
 }
 
-/** The password is generated while it runs: no action holds it. */
+/** The password is generated at run time, so it never appears in an action. */
 export const addDatabase = describeAction(
   z
     .object({
       kind: z.literal('database.add'),
       app: appName,
       engine: databaseEngine,
-      /** Of its service and network; left out, as in `shop-postgres`. */
+      /** Name of the service and network. The default has the form `shop-postgres`. */
       name: databaseName.optional(),
-      /** It takes the variables of the official image. Left out: the newest that is offered. */
+      /** Must accept the same variables as the official image. Default: the newest supported version. */
       image: imageReference.optional(),
-      /** Left out: the one with the most free disk. */
+      /** Default: the node with the most free disk space. */
       node: reference.optional(),
-      ...access,
+      ...accessFields,
       acceptDataLoss,
     })
     .superRefine(({ engine, image }, context) => {
       if (image !== undefined && majorOf(engine, image) === null)
-        context.addIssue({ code: 'custom', path: ['image'], message: noVersion(engine) })
+        context.addIssue({ code: 'custom', path: ['image'], message: missingVersionMessage(engine) })
     }),
   {
     verb: ({ engine }) => `Add ${engines[engine].title} to`,
-    words: ({ app, engine, name = usualName(app, engine) }) =>
+    labels: ({ app, engine, name = defaultDatabaseName(app, engine) }) =>
       onService(name, `Adding ${engines[engine].title} to ${app}`, `add ${engines[engine].title} to ${app}`),
     commands: () => [],
   },
@@ -62,22 +65,22 @@ export const attachDatabase = describeAction(
     kind: z.literal('database.attach'),
     service: reference,
     app: appName,
-    ...access,
+    ...accessFields,
     acceptDataLoss,
   }),
   {
     verb: () => 'Attach',
-    words: ({ service, app }) => onService(service, `Attaching ${service} to ${app}`, `attach to ${app}`),
+    labels: ({ service, app }) => onService(service, `Attaching ${service} to ${app}`, `attach to ${app}`),
     commands: () => [],
   },
 )
 
-/** Takes them from its app again; the database keeps running. */
+/** Removes the database's network and variables from its app. The database keeps running. */
 export const detachDatabase = describeAction(
   z.object({ kind: z.literal('database.detach'), service: reference, acceptDataLoss }),
   {
     verb: () => 'Detach',
-    words: ({ service }) => onService(service, `Detaching ${service}`, 'detach from its app'),
+    labels: ({ service }) => onService(service, `Detaching ${service}`, 'detach from its app'),
     commands: () => [],
   },
 )
@@ -86,13 +89,13 @@ export const removeDatabase = describeAction(
   z.object({
     kind: z.literal('database.remove'),
     service: reference,
-    /** Its volumes and its password go, too. */
+    /** Also deletes the volumes and the password. */
     withData: z.boolean().default(false),
     acceptDataLoss,
   }),
   {
     verb: () => 'Remove',
-    words: ({ service, withData }) =>
+    labels: ({ service, withData }) =>
       onService(
         service,
         `Removing ${service}`,
@@ -103,33 +106,32 @@ export const removeDatabase = describeAction(
 )
 
 /** Dumps the database and loads it with another image into a new volume, while its clients are stopped. */
-export const raiseDatabase = describeAction(
+export const upgradeDatabase = describeAction(
   z.object({ kind: z.literal('database.raise'), service: reference, image: imageReference }),
   {
-    verb: () => 'Raise the version of',
-    words: ({ service, image }) =>
-      onService(service, `Raising the version of ${service}`, `raise the version to ${image}`),
+    verb: () => 'Upgrade',
+    labels: ({ service, image }) => onService(service, `Upgrading ${service}`, `upgrade to ${image}`),
     commands: () => [],
   },
 )
 
-/** Runs it with the volume and the image of another version that it had. */
+/** Switches to the volume and image of a version that the database ran before. */
 export const switchDatabase = describeAction(
   z.object({ kind: z.literal('database.switch'), service: reference, volume: volumeName }),
   {
     verb: () => 'Switch',
-    words: ({ service, volume }) =>
+    labels: ({ service, volume }) =>
       onService(service, `Switching ${service} to ${volume}`, `switch to the volume ${volume}`),
     commands: () => [],
   },
 )
 
-/** Removes the volume of another version. */
+/** Removes the volume of an inactive version. */
 export const pruneDatabase = describeAction(
   z.object({ kind: z.literal('database.prune'), service: reference, volume: volumeName }),
   {
     verb: () => 'Remove a volume of',
-    words: ({ service, volume }) => onService(service, `Removing ${volume}`, `remove the volume ${volume}`),
+    labels: ({ service, volume }) => onService(service, `Removing ${volume}`, `remove the volume ${volume}`),
     commands: ({ volume }) => [shellLine(['docker', 'volume', 'rm', volume])],
   },
 )

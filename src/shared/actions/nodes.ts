@@ -1,15 +1,15 @@
-// What changes nodes, and where their tasks run.
+// Actions on nodes and on the distribution of tasks across them.
 import { z } from 'zod'
 import { labelChanges } from '../swarm/labelChanges.ts'
 import { availability, type SwarmNode } from '../model/node.ts'
 import { labels } from '../model/serviceSpec.ts'
-import { usualVerifyImage } from '../model/setupChoices.ts'
+import { defaultVerifyImage } from '../model/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
-const onNode = on('node')
+const onNode = labelsFor('node')
 const role = z.enum(['manager', 'worker'])
-/** The other nodes that are emptied at the same wish: none of them takes what leaves this one. */
+/** Other nodes drained in the same request. They cannot take over this node's tasks. */
 const together = z.array(reference).max(10_000).optional()
 
 const toAvailability = (node: Pick<SwarmNode, 'id' | 'availability'>, to: 'active' | 'pause') =>
@@ -29,20 +29,20 @@ export const setAvailability = describeAction(
       {
         on: 'node',
         label: 'Pause',
-        also: 'cordon',
-        wish: (node) => (node.availability === 'pause' ? null : toAvailability(node, 'pause')),
+        keywords: 'cordon',
+        toAction: (node) => (node.availability === 'pause' ? null : toAvailability(node, 'pause')),
       },
       {
         on: 'node',
         label: 'Activate',
-        also: 'uncordon resume',
-        wish: (node) => (node.availability === 'active' ? null : toAvailability(node, 'active')),
+        keywords: 'uncordon resume',
+        toAction: (node) => (node.availability === 'active' ? null : toAvailability(node, 'active')),
       },
     ],
-    verb: (wish) => ({ active: 'Activate', pause: 'Pause', drain: 'Drain' })[wish.availability],
-    words: ({ node, availability: to }) => {
-      const doing = { drain: 'Draining', pause: 'Pausing', active: 'Activating' }[to]
-      return onNode(node, `${doing} ${node}`, `set to ${to}`)
+    verb: (action) => ({ active: 'Activate', pause: 'Pause', drain: 'Drain' })[action.availability],
+    labels: ({ node, availability: to }) => {
+      const gerund = { drain: 'Draining', pause: 'Pausing', active: 'Activating' }[to]
+      return onNode(node, `${gerund} ${node}`, `set to ${to}`)
     },
     commands: ({ node, availability: to }) => [
       shellLine(['docker', 'node', 'update', '--availability', to, node]),
@@ -60,8 +60,8 @@ export const labelNode = describeAction(
   }),
   {
     verb: () => 'Change labels of',
-    words: ({ node }) => onNode(node, `Labelling ${node}`, 'change its labels'),
-    // As the difference to `from`; without it every label is added and none removed.
+    labels: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
+    // Only the changes relative to `from`. Without `from`, every label is added and none is removed.
     commands: ({ node, labels: to, from }) => {
       const { added, changed, removed } = labelChanges(from ?? {}, to)
       const flags = [
@@ -88,24 +88,24 @@ export const changeRole = describeAction(
       {
         on: 'node',
         label: 'Promote',
-        also: 'manager role',
-        wish: ({ id, role: now }) =>
-          now === 'worker' ? { kind: 'node.role', node: id, role: 'manager', from: now } : null,
+        keywords: 'manager role',
+        toAction: ({ id, role: current }) =>
+          current === 'worker' ? { kind: 'node.role', node: id, role: 'manager', from: current } : null,
       },
       {
         on: 'node',
         label: 'Demote',
-        also: 'worker role',
-        wish: ({ id, role: now }, { managers }) =>
-          now === 'manager' && managers > 1
-            ? { kind: 'node.role', node: id, role: 'worker', from: now }
+        keywords: 'worker role',
+        toAction: ({ id, role: current }, { managers }) =>
+          current === 'manager' && managers > 1
+            ? { kind: 'node.role', node: id, role: 'worker', from: current }
             : null,
       },
     ],
-    verb: (wish) => (wish.role === 'manager' ? 'Promote' : 'Demote'),
-    words: ({ node, role: to, force }) => {
-      const [doing, verb] = to === 'manager' ? ['Promoting', 'promote'] : ['Demoting', 'demote']
-      return onNode(node, `${doing} ${node}`, `${verb} to ${to}${force ? ' by force' : ''}`)
+    verb: (action) => (action.role === 'manager' ? 'Promote' : 'Demote'),
+    labels: ({ node, role: to, force }) => {
+      const [gerund, verb] = to === 'manager' ? ['Promoting', 'promote'] : ['Demoting', 'demote']
+      return onNode(node, `${gerund} ${node}`, `${verb} to ${to}${force ? ' by force' : ''}`)
     },
     commands: ({ node, role: to }) => [
       shellLine(['docker', 'node', to === 'manager' ? 'promote' : 'demote', node]),
@@ -114,8 +114,8 @@ export const changeRole = describeAction(
 )
 
 /**
- * Drains and waits until it is empty. `scaleUpFirst`: services with one replica here get a second one elsewhere before,
- * and lose it again after, so that they have no gap.
+ * Drains a node and waits until it is empty. With `scaleUpFirst`, its single-replica services temporarily get a
+ * second replica on another node to avoid downtime.
  */
 export const drainNode = describeAction(
   z.object({
@@ -132,23 +132,23 @@ export const drainNode = describeAction(
       {
         on: 'node',
         label: 'Drain',
-        also: 'empty evacuate maintenance',
-        wish: ({ id, availability: now }) =>
-          now === 'drain' ? null : { kind: 'node.drain', node: id, from: now },
+        keywords: 'empty evacuate maintenance',
+        toAction: ({ id, availability: current }) =>
+          current === 'drain' ? null : { kind: 'node.drain', node: id, from: current },
       },
     ],
     verb: () => 'Drain',
-    words: ({ node, scaleUpFirst }) => {
-      const first = scaleUpFirst ? ', with second tasks elsewhere first' : ''
-      return onNode(node, `Draining ${node}`, `drain and wait until it is empty${first}`)
+    labels: ({ node, scaleUpFirst }) => {
+      const suffix = scaleUpFirst ? ', starting replacement tasks first' : ''
+      return onNode(node, `Draining ${node}`, `drain and wait until it is empty${suffix}`)
     },
     commands: ({ node }) => [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])],
   },
 )
 
 /**
- * Drain, wait, leave on the node itself over its link, remove. `force`: removes at once a node that is down, or does
- * not answer. A manager is demoted first, with the quorum guarded as in `node.role`.
+ * Drains the node, makes it leave the swarm over its node connection, and removes it. `force` immediately removes
+ * a node that is down or not responding. A manager is demoted first, with the same quorum check as `node.role`.
  */
 export const removeNode = describeAction(
   z.object({
@@ -156,7 +156,7 @@ export const removeNode = describeAction(
     node: reference,
     force: z.boolean().default(false),
     together,
-    /** What it was when this began, found out by main: one that is cut off after the demotion is told by it. */
+    /** The original role, set by the backend to recognize a removal that was interrupted after the demotion. */
     was: role.optional(),
     acceptDataLoss,
   }),
@@ -166,19 +166,19 @@ export const removeNode = describeAction(
       {
         on: 'node',
         label: 'Remove',
-        also: 'delete rm leave',
-        wish: ({ id }, { connectedNode }) =>
+        keywords: 'delete rm leave',
+        toAction: ({ id }, { connectedNode }) =>
           id === connectedNode ? null : { kind: 'node.remove', node: id },
       },
     ],
     verb: () => 'Remove',
-    words: ({ node, force }) =>
+    labels: ({ node, force }) =>
       onNode(node, `Removing ${node}`, `remove from the swarm${force ? ' by force' : ''}`),
     commands: ({ node, force }) => [shellLine(['docker', 'node', 'rm', ...(force ? ['--force'] : []), node])],
   },
 )
 
-/** Restarts these services, one after the other, so that their tasks are placed anew and spread. */
+/** Restarts the services one at a time, so that the scheduler spreads their tasks again. */
 export const rebalance = describeAction(
   z.object({
     kind: z.literal('cluster.rebalance'),
@@ -188,12 +188,12 @@ export const rebalance = describeAction(
   {
     repeats: true,
     verb: () => 'Rebalance',
-    words: ({ services }) => {
-      const count = services.length === 1 ? (services[0] ?? '') : `${services.length} services`
-      return on('cluster')(
+    labels: ({ services }) => {
+      const subject = services.length === 1 ? (services[0] ?? '') : `${services.length} services`
+      return labelsFor('cluster')(
         services.join(', '),
-        `Rebalancing ${count}`,
-        'restart one after the other, to spread their tasks',
+        `Rebalancing ${subject}`,
+        'restart one at a time to spread their tasks',
       )
     },
     commands: ({ services }) =>
@@ -201,36 +201,35 @@ export const rebalance = describeAction(
   },
 )
 
-/** Runs on the node what the latest network test offers for a port that a firewall there shuts. */
+/** Opens a blocked firewall port by running the commands that the latest network test suggested. */
 export const openPort = describeAction(
   z.object({
     kind: z.literal('node.openPort'),
     node: reference,
-    /** As in `4789/udp`. */
-    port: z.string().regex(/^\d{1,5}\/(tcp|udp)$/, 'Enter a port, as in 4789/udp.'),
-    /** Also after a restart of the machine. */
+    port: z.string().regex(/^\d{1,5}\/(tcp|udp)$/, 'Enter a port, such as 4789/udp.'),
+    /** Keeps the port open after a reboot. */
     lasting: z.boolean().default(false),
   }),
   {
     verb: () => 'Open a port on',
-    words: ({ node, port, lasting }) =>
+    labels: ({ node, port, lasting }) =>
       onNode(
         node,
         `Opening ${port} on ${node}`,
-        `open ${port} to the other nodes${lasting ? ', also after a restart' : ''}`,
+        `open ${port} to the other nodes${lasting ? ' permanently' : ''}`,
       ),
-    // The firewall of the node decides which.
+    // The commands depend on the node's firewall.
     commands: () => [],
   },
 )
 
-/** A container on each node, in an overlay network of their own, fetches from all others; then all of it is removed. */
+/** Runs a container on each node in a temporary overlay network, and checks that each can reach all others. */
 export const testOverlay = describeAction(
-  z.object({ kind: z.literal('cluster.testOverlay'), image: reference.default(usualVerifyImage) }),
+  z.object({ kind: z.literal('cluster.testOverlay'), image: reference.default(defaultVerifyImage) }),
   {
     repeats: true,
-    verb: () => 'Test the overlay of',
-    words: () => on('cluster')('cluster', 'Testing the overlay network', 'test the overlay network'),
+    verb: () => 'Test the overlay network of',
+    labels: () => labelsFor('cluster')('cluster', 'Testing the overlay network', 'test the overlay network'),
     commands: ({ image }) => [
       'docker network create --driver overlay swarmdeck-network-test',
       shellLine([

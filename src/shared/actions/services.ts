@@ -1,4 +1,3 @@
-// What changes services.
 import { z } from 'zod'
 import { createCommand } from '../services/createCommand.ts'
 import { serviceChange, type MountSetting, type ServiceChange } from '../model/serviceChange.ts'
@@ -6,12 +5,12 @@ import { imageReference, replicaCount, serviceDraft } from '../model/serviceSpec
 import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
-import { parts, stackLabel } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { toStackResources, stackLabel } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
-const onService = on('service')
+const onService = labelsFor('service')
 
-/** Writes the change into the files of the service's stack, too, as a new revision. */
+/** Also writes the change to the service's stack files, as a new revision. */
 const stackFile = z.boolean().optional()
 
 export const scaleService = describeAction(
@@ -19,7 +18,7 @@ export const scaleService = describeAction(
     kind: z.literal('service.scale'),
     service: reference,
     replicas: replicaCount,
-    /** What the user saw when asking; if it is another by now, the action is refused with `engine.conflict`. */
+    /** The count that the user saw. If it has changed since, the action is rejected with `engine.conflict`. */
     from: replicaCount.optional(),
     stackFile,
     acceptDataLoss,
@@ -30,16 +29,16 @@ export const scaleService = describeAction(
       {
         on: 'service',
         label: 'Scale',
-        also: 'resize replicas instances up down',
-        wish: ({ name, mode }, { number }) =>
+        keywords: 'resize replicas instances up down',
+        toAction: ({ name, mode }, { number }) =>
           mode.kind === 'replicated'
             ? { kind: 'service.scale', service: name, replicas: number ?? mode.replicas, from: mode.replicas }
             : null,
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Scale',
-    words: ({ service, replicas }) =>
+    labels: ({ service, replicas }) =>
       onService(
         service,
         `Scaling ${service} to ${replicas}`,
@@ -51,7 +50,7 @@ export const scaleService = describeAction(
   },
 )
 
-const NEWEST = {
+const NEWEST_LABELS = {
   build: 'the newest build of its tag',
   patch: 'the newest patch version',
   minor: 'the newest minor version',
@@ -63,7 +62,7 @@ export const changeImage = describeAction(
     service: reference,
     image: imageReference,
     from: z.string().optional(),
-    /** Send registry credentials instead of keeping the one the service has. */
+    /** Sends registry credentials instead of keeping the service's current ones. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
@@ -83,27 +82,31 @@ export const changeImage = describeAction(
       {
         on: 'service',
         label: 'Change image of',
-        also: 'update upgrade version tag deploy',
-        wish: ({ name, image }) => ({ kind: 'service.image', service: name, image, from: image }),
+        keywords: 'update upgrade version tag deploy',
+        toAction: ({ name, image }) => ({ kind: 'service.image', service: name, image, from: image }),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Change image of',
-    words: ({ service, image, newest }) =>
+    labels: ({ service, image, newest }) =>
       newest === undefined
         ? onService(service, `Updating ${service} to ${shortImage(image)}`, `update to ${image}`)
-        : onService(service, `Updating ${service} to ${NEWEST[newest]}`, `update to ${NEWEST[newest]}`),
+        : onService(
+            service,
+            `Updating ${service} to ${NEWEST_LABELS[newest]}`,
+            `update to ${NEWEST_LABELS[newest]}`,
+          ),
     commands: ({ service, image, withRegistryAuth }) => {
-      const login = withRegistryAuth ? ['--with-registry-auth'] : []
-      return [shellLine(['docker', 'service', 'update', '--image', image, ...login, service])]
+      const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
+      return [shellLine(['docker', 'service', 'update', '--image', image, ...authFlags, service])]
     },
   },
 )
 
-/** The last part and the tag, without registry and digest: what tells two versions apart. */
+/** Keeps the last path segment and the tag, which is enough to tell two versions apart. */
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
-/** Changed mounts keep options that no field shows, as of a share; the command names only those that it knows. */
+/** An edited mount keeps options that the form does not show, such as NFS options. The command omits them. */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'
     ? []
@@ -119,39 +122,40 @@ const withoutVariables = (changes: readonly ServiceChange[]): ServiceChange[] =>
 const movesToOtherStack = (change: z.input<typeof serviceChange>): boolean =>
   change.field === 'labels' && change.name === stackLabel
 
-/** Changes any settings at once. Those that are not named stay as they are. */
+/** Changes several settings in one update. All others stay unchanged. */
 export const editService = describeAction(
   z.object({
     kind: z.literal('service.edit'),
     service: reference,
     changes: z.array(serviceChange).min(1, 'Change a setting first.').max(2000),
-    /** Send registry credentials instead of keeping the one the service has. */
+    /** Sends registry credentials instead of keeping the service's current ones. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     acceptDataLoss,
   }),
   {
-    parts: ({ service, changes }) => (changes.some(movesToOtherStack) ? null : parts('service', service)),
+    resources: ({ service, changes }) =>
+      changes.some(movesToOtherStack) ? null : toStackResources('service', service),
     verb: () => 'Update',
-    words: ({ service, changes }) => {
+    labels: ({ service, changes }) => {
       const fields = [
         ...new Set(changes.map((each) => ('name' in each ? `${each.field}.${each.name}` : each.field))),
       ]
-      const named = fields.length > 4 ? `${fields.length} settings` : fields.join(', ')
-      return onService(service, `Updating ${service}`, `change ${named}`)
+      const summary = fields.length > 4 ? `${fields.length} settings` : fields.join(', ')
+      return onService(service, `Updating ${service}`, `change ${summary}`)
     },
     commands: ({ service, changes, withRegistryAuth }) => {
-      const login = withRegistryAuth ? ['--with-registry-auth'] : []
+      const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
       const flags = changes.flatMap(settingFlags)
       return [
-        shellLine(['docker', 'service', 'update', ...flags, ...login, service]),
+        shellLine(['docker', 'service', 'update', ...flags, ...authFlags, service]),
         ...changes
           .flatMap(changedMounts)
           .map(({ target }) => `# Add the other options of ${target} to --mount-add, if it has any.`),
       ]
     },
-    // The screen shows the values of variables; some are passwords.
-    forAudit: (wish) => ({ ...wish, changes: withoutVariables(wish.changes) }),
+    // Variables can contain passwords, so their values are shown on screen but not logged.
+    forAudit: (action) => ({ ...action, changes: withoutVariables(action.changes) }),
   },
 )
 
@@ -163,13 +167,13 @@ export const restartService = describeAction(
       {
         on: 'service',
         label: 'Restart',
-        also: 'reload force redeploy',
-        wish: ({ name }) => ({ kind: 'service.restart', service: name }),
+        keywords: 'reload force redeploy',
+        toAction: ({ name }) => ({ kind: 'service.restart', service: name }),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Restart',
-    words: ({ service }) => onService(service, `Restarting ${service}`, 'restart every task'),
+    labels: ({ service }) => onService(service, `Restarting ${service}`, 'restart every task'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'update', '--force', service])],
   },
 )
@@ -181,13 +185,15 @@ export const rollBackService = describeAction(
       {
         on: 'service',
         label: 'Roll back',
-        also: 'rollback revert undo previous',
-        wish: ({ name, canRollBack }) => (canRollBack ? { kind: 'service.rollback', service: name } : null),
+        keywords: 'rollback revert undo previous',
+        toAction: ({ name, canRollBack }) =>
+          canRollBack ? { kind: 'service.rollback', service: name } : null,
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Roll back',
-    words: ({ service }) => onService(service, `Rolling back ${service}`, 'roll back to the version before'),
+    labels: ({ service }) =>
+      onService(service, `Rolling back ${service}`, 'roll back to the previous version'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'rollback', service])],
   },
 )
@@ -199,13 +205,13 @@ export const removeService = describeAction(
       {
         on: 'service',
         label: 'Remove',
-        also: 'delete rm',
-        wish: ({ name }) => ({ kind: 'service.remove', service: name }),
+        keywords: 'delete rm',
+        toAction: ({ name }) => ({ kind: 'service.remove', service: name }),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Remove',
-    words: ({ service }) => onService(service, `Removing ${service}`, 'remove the service'),
+    labels: ({ service }) => onService(service, `Removing ${service}`, 'remove the service'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'rm', service])],
   },
 )
@@ -214,13 +220,13 @@ export const createService = describeAction(
   z.object({ kind: z.literal('service.create'), draft: serviceDraft }),
   {
     verb: () => 'Create',
-    words: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),
+    labels: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),
     commands: ({ draft }) => [shellLine(createCommand(draft))],
-    // The screen shows the values of variables; some are passwords.
-    forAudit: (wish) => {
-      const env = wish.draft.env.map(({ name }) => ({ name, value: '…' }))
-      const settings = withoutVariables(wish.draft.settings ?? [])
-      return { ...wish, draft: { ...wish.draft, env, settings } }
+    // Variables can contain passwords, so their values are shown on screen but not logged.
+    forAudit: (action) => {
+      const env = action.draft.env.map(({ name }) => ({ name, value: '…' }))
+      const settings = withoutVariables(action.draft.settings ?? [])
+      return { ...action, draft: { ...action.draft, env, settings } }
     },
   },
 )

@@ -1,31 +1,32 @@
-// What changes stacks, and projects on engines that are in no swarm. A plan knows the files, and so more exact commands.
+// Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A plan
+// knows the files and shows more exact ones.
 import { z } from 'zod'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { parts } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on } from './describe.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 
-const onStack = on('stack')
-const onProject = on('project')
-const heldPlan = z.string().min(1)
-const deployLine = ({ stack }: { readonly stack: string }): string[] => [
+const onStack = labelsFor('stack')
+const onProject = labelsFor('project')
+const planId = z.string().min(1)
+const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
   shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', stack]),
 ]
 
-/** Does what that plan says (stacks.plan). Errors: `stack.planGone`, `engine.conflict`. */
+/** Applies a plan from `stacks.plan`. Errors: `stack.planGone`, `engine.conflict`. */
 export const deployStack = describeAction(
-  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: heldPlan, acceptDataLoss }),
+  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss }),
   {
-    parts: ({ stack }) => parts('stack', stack),
+    resources: ({ stack }) => toStackResources('stack', stack),
     verb: () => 'Deploy',
-    words: ({ stack }) => onStack(stack, `Deploying ${stack}`, 'deploy the stack as planned'),
-    commands: deployLine,
+    labels: ({ stack }) => onStack(stack, `Deploying ${stack}`, 'deploy the stack as planned'),
+    commands: deployCommands,
   },
 )
 
 /**
- * Plans the newest commit of the repository that the stack was deployed from, and deploys it. Errors: `stack.blocked` where the
- * plan has errors, removes something or is unsafe for a rule, `git.*`, `compose.invalid`.
+ * Plans and deploys the latest commit of the stack's repository. Errors: `git.*`, `compose.invalid`, and
+ * `stack.blocked` if the plan has errors, removes something or is unsafe for a rule.
  */
 export const deployNewest = describeAction(
   z.object({
@@ -44,32 +45,31 @@ export const deployNewest = describeAction(
   }),
   {
     repeats: true,
-    parts: ({ stack }) => parts('stack', stack),
-    verb: () => 'Deploy the newest commit of',
-    words: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the newest commit'),
-    commands: deployLine,
+    resources: ({ stack }) => toStackResources('stack', stack),
+    verb: () => 'Deploy the latest commit of',
+    labels: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the latest commit'),
+    commands: deployCommands,
   },
 )
 
-/** Does what that plan of the revision says (stacks.planRevision); without one, plans it against what is live and does that. */
+/** Applies a plan from `stacks.planRevision`. Without one, plans the revision against the live stack first. */
 export const restoreStack = describeAction(
   z.object({
     kind: z.literal('stack.restore'),
     stack: stackName,
     revision: z.string().min(1),
-    plan: heldPlan.optional(),
+    plan: planId.optional(),
     acceptDataLoss,
   }),
   {
-    parts: ({ stack }) => parts('stack', stack),
-    verb: () => 'Go back to a revision of',
-    words: ({ stack }) =>
-      onStack(stack, `Going back to a revision of ${stack}`, 'deploy an earlier revision'),
-    commands: deployLine,
+    resources: ({ stack }) => toStackResources('stack', stack),
+    verb: () => 'Restore a revision of',
+    labels: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
+    commands: deployCommands,
   },
 )
 
-/** Removes services, configs, secrets and networks; waits until the tasks are gone; then these volumes. */
+/** Removes services, configs, secrets and networks, waits for the tasks to stop, then removes `volumes`. */
 export const removeStack = describeAction(
   z.object({
     kind: z.literal('stack.remove'),
@@ -77,12 +77,12 @@ export const removeStack = describeAction(
     volumes: z.array(z.object({ node: z.string().min(1), name: z.string().min(1) })).default([]),
   }),
   {
-    parts: ({ stack, volumes = [] }) => [
-      ...parts('stack', stack),
-      ...parts('volume', ...volumes.map(({ name }) => name)),
+    resources: ({ stack, volumes = [] }) => [
+      ...toStackResources('stack', stack),
+      ...toStackResources('volume', ...volumes.map(({ name }) => name)),
     ],
     verb: () => 'Remove',
-    words: ({ stack, volumes: { length } }) => {
+    labels: ({ stack, volumes: { length } }) => {
       const volumes = length === 0 ? '' : ` and ${length} ${length === 1 ? 'volume' : 'volumes'}`
       return onStack(stack, `Removing ${stack}`, `remove the stack${volumes}`)
     },
@@ -93,12 +93,12 @@ export const removeStack = describeAction(
   },
 )
 
-/** `docker compose up` on the connected machine; the files were held before (standalone.hold). */
+/** Runs `docker compose up` on the connected host, with files uploaded by `standalone.hold`. */
 export const projectUp = describeAction(
   z.object({ kind: z.literal('compose.up'), project: stackName, held: z.string().min(1) }),
   {
     verb: () => 'Start',
-    words: ({ project }) => onProject(project, `Starting ${project}`, 'docker compose up'),
+    labels: ({ project }) => onProject(project, `Starting ${project}`, 'docker compose up'),
     commands: ({ project }) => [shellLine(['docker', 'compose', '-p', project, 'up', '-d'])],
   },
 )
@@ -112,7 +112,7 @@ export const projectDown = describeAction(
   }),
   {
     verb: () => 'Stop',
-    words: ({ project }) => onProject(project, `Stopping ${project}`, 'docker compose down'),
+    labels: ({ project }) => onProject(project, `Stopping ${project}`, 'docker compose down'),
     commands: ({ project, volumes }) => [
       shellLine(['docker', 'compose', '-p', project, 'down', ...(volumes ? ['-v'] : [])]),
     ],

@@ -1,70 +1,75 @@
-// What changes volumes, on the nodes that hold them. Passwords among their options are masked wherever they are told.
+// Actions on volumes. Passwords in driver options are masked wherever they are shown or logged.
 import { z } from 'zod'
 import { containerPath, labels } from '../model/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
-import { maskedOptions } from '../storage/volumeOptions.ts'
-import { parts } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on } from './describe.ts'
+import { maskOptions } from '../storage/volumeOptions.ts'
+import { toStackResources } from '../access/stackScope.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 
-/** What the engine takes as a volume's name. */
+/** Docker's rules for volume names. */
 export const volumeName = z
   .string()
   .trim()
-  .min(2, 'A name has at least two characters.')
+  .min(2, 'Use at least two characters.')
   .max(255)
-  .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]+$/, 'A name holds letters, digits, -, _ and . only.')
+  .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]+$/, 'Use only letters, digits, hyphens, underscores and periods.')
 
-/** Driver options as `docker volume create --opt` takes them. A password in them is never shown again. */
+/** Driver options for `docker volume create --opt`. Passwords in them are never shown again. */
 export const volumeOptions = z.record(z.string().min(1), z.string())
 const node = z.string().trim().min(1)
 const service = z.string().trim().min(1).max(256)
-const made = {
+const volumeFields = {
   driver: z.string().trim().min(1).default('local'),
   options: volumeOptions,
   labels: labels.default({}),
-  /** Where the options hold a masked password (`password=…`): the profile whose kept one goes there. */
+  /** The profile whose stored password replaces a masked one (`password=…`) in the options. */
   profile: z.string().optional(),
 }
 /** Also writes the change into the file of each service's stack, so that the next deploy keeps it. */
 const stackFile = z.boolean().default(true)
 type Options = Readonly<Record<string, string>>
 
-const onVolume = on('volume')
-const inService = on('service')
-const withoutPasswords = <Wish extends { readonly options: Record<string, string> }>(wish: Wish): Wish => ({
-  ...wish,
-  options: maskedOptions(wish.options),
+const onVolume = labelsFor('volume')
+const onService = labelsFor('service')
+const withoutPasswords = <T extends { readonly options: Record<string, string> }>(request: T): T => ({
+  ...request,
+  options: maskOptions(request.options),
 })
 
-const createLine = (volume: { name: string; driver: string; options: Options; labels: Options }): string =>
+const volumeCreateCommand = (volume: {
+  name: string
+  driver: string
+  options: Options
+  labels: Options
+}): string =>
   shellLine([
     'docker',
     'volume',
     'create',
     '--driver',
     volume.driver,
-    ...Object.entries(maskedOptions(volume.options)).flatMap(([key, value]) => ['--opt', `${key}=${value}`]),
+    ...Object.entries(maskOptions(volume.options)).flatMap(([key, value]) => ['--opt', `${key}=${value}`]),
     ...Object.entries(volume.labels).flatMap(([key, value]) => ['--label', `${key}=${value}`]),
     volume.name,
   ])
 
-/** On each of these nodes, over its link. */
+/** Creates the volume on each of the nodes, over their node connections. */
 export const createVolume = describeAction(
   z.object({
     kind: z.literal('volume.create'),
     name: volumeName,
     nodes: z.array(node).min(1).max(500),
-    ...made,
+    ...volumeFields,
   }),
   {
     verb: () => 'Create',
-    words: ({ name, nodes: { length } }) =>
+    labels: ({ name, nodes: { length } }) =>
       onVolume(
         name,
         `Creating ${name}`,
         `create the volume on ${length === 1 ? '1 node' : `${length} nodes`}`,
       ),
-    commands: (wish) => [createLine(wish)],
+    commands: (action) => [volumeCreateCommand(action)],
     withoutSecrets: withoutPasswords,
   },
 )
@@ -79,9 +84,9 @@ export const removeVolumes = describeAction(
     force: z.boolean().default(false),
   }),
   {
-    parts: ({ volumes }) => parts('volume', ...volumes.map(({ name }) => name)),
+    resources: ({ volumes }) => toStackResources('volume', ...volumes.map(({ name }) => name)),
     verb: () => 'Remove',
-    words: ({ volumes, force }) => {
+    labels: ({ volumes, force }) => {
       const name = volumes.length === 1 ? (volumes[0]?.name ?? '') : `${volumes.length} volumes`
       return onVolume(name, `Removing ${name}`, force ? 'remove by force' : 'remove')
     },
@@ -90,20 +95,20 @@ export const removeVolumes = describeAction(
   },
 )
 
-/** Other options for what uses `volume`: a new name, the services moved to it, the old one removed where asked. */
+/** Changes a volume's options by creating a new volume and switching the services to it. */
 export const migrateVolume = describeAction(
   z.object({
     kind: z.literal('volume.migrate'),
     volume: z.string().min(1),
     name: volumeName,
-    ...made,
+    ...volumeFields,
     /** Copies the data on each node that holds it. Only a preview may omit this: `false` confirms that the data stays behind. */
     copy: z.boolean().optional(),
-    /** Only from these nodes, by id: where the new one is one share for all, the copies would mix. */
+    /** IDs of the nodes to copy from. If the new volume is a network share, data from several nodes would mix. */
     copyFrom: z.array(node).max(500).optional(),
-    /** What copies: an image with a shell and cp. Needed for `copy`. */
+    /** An image with a shell and cp. Required for `copy`. */
     image: z.string().trim().optional(),
-    /** Scales the services to none before the copy and back after, so that nothing is written meanwhile. */
+    /** Scales the services to zero during the copy, so that nothing is written to the volume. */
     stopFirst: z.boolean().default(false),
     removeOld: z.boolean().default(false),
     /** Creates the last folders of a share's path if they do not exist. */
@@ -112,16 +117,16 @@ export const migrateVolume = describeAction(
   }),
   {
     verb: () => 'Migrate',
-    words: ({ volume, name }) => onVolume(volume, `Migrating ${volume} to ${name}`, `migrate to ${name}`),
-    commands: (wish) => [
-      createLine(wish),
-      ...(wish.removeOld ? [shellLine(['docker', 'volume', 'rm', wish.volume])] : []),
+    labels: ({ volume, name }) => onVolume(volume, `Migrating ${volume} to ${name}`, `migrate to ${name}`),
+    commands: (action) => [
+      volumeCreateCommand(action),
+      ...(action.removeOld ? [shellLine(['docker', 'volume', 'rm', action.volume])] : []),
     ],
     withoutSecrets: withoutPasswords,
   },
 )
 
-/** One more mount of a service that is there. Without options, each node uses the volume it has, or makes a plain one. */
+/** Adds a mount to a service. Without options, each node uses its existing volume or creates a local one. */
 export const mountVolume = describeAction(
   z.object({
     kind: z.literal('volume.mount'),
@@ -129,39 +134,39 @@ export const mountVolume = describeAction(
     name: volumeName,
     target: containerPath,
     readOnly: z.boolean().default(false),
-    ...made,
+    ...volumeFields,
     options: volumeOptions.default({}),
     stackFile,
     acceptDataLoss,
   }),
   {
     verb: () => 'Mount a volume in',
-    words: (wish) =>
-      inService(
-        wish.service,
-        `Mounting ${wish.name} in ${wish.service}`,
-        `mount ${wish.name} at ${wish.target}`,
+    labels: (action) =>
+      onService(
+        action.service,
+        `Mounting ${action.name} in ${action.service}`,
+        `mount ${action.name} at ${action.target}`,
       ),
-    commands: (wish) => {
-      const isPlain = wish.driver === 'local' && Object.keys(wish.options).length === 0
+    commands: (action) => {
+      const isPlain = action.driver === 'local' && Object.keys(action.options).length === 0
       const mount = csvFlag([
         ['type', 'volume'],
-        ['source', wish.name],
-        ['target', wish.target],
-        ...(wish.readOnly ? [['readonly'] as const] : []),
-        ...(isPlain ? [] : [['volume-driver', wish.driver] as const]),
-        ...Object.entries(maskedOptions(wish.options)).map(
+        ['source', action.name],
+        ['target', action.target],
+        ...(action.readOnly ? [['readonly'] as const] : []),
+        ...(isPlain ? [] : [['volume-driver', action.driver] as const]),
+        ...Object.entries(maskOptions(action.options)).map(
           ([key, value]) => ['volume-opt', `${key}=${value}`] as const,
         ),
-        ...Object.entries(wish.labels).map(([key, value]) => ['volume-label', `${key}=${value}`] as const),
+        ...Object.entries(action.labels).map(([key, value]) => ['volume-label', `${key}=${value}`] as const),
       ])
-      return [shellLine(['docker', 'service', 'update', '--mount-add', mount, wish.service])]
+      return [shellLine(['docker', 'service', 'update', '--mount-add', mount, action.service])]
     },
     withoutSecrets: withoutPasswords,
   },
 )
 
-/** Takes what is mounted at `target` out of a service; the volume stays. */
+/** Removes the mount at `target` from a service. The volume is not deleted. */
 export const unmountVolume = describeAction(
   z.object({
     kind: z.literal('volume.unmount'),
@@ -171,14 +176,16 @@ export const unmountVolume = describeAction(
     acceptDataLoss,
   }),
   {
-    parts: (wish) => parts('service', wish.service),
+    resources: (action) => toStackResources('service', action.service),
     verb: () => 'Unmount a volume from',
-    words: (wish) =>
-      inService(
-        wish.service,
-        `Taking ${wish.target} out of ${wish.service}`,
-        `take out the mount at ${wish.target}`,
+    labels: (action) =>
+      onService(
+        action.service,
+        `Unmounting ${action.target} from ${action.service}`,
+        `remove the mount at ${action.target}`,
       ),
-    commands: (wish) => [shellLine(['docker', 'service', 'update', '--mount-rm', wish.target, wish.service])],
+    commands: (action) => [
+      shellLine(['docker', 'service', 'update', '--mount-rm', action.target, action.service]),
+    ],
   },
 )

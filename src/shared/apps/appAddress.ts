@@ -1,83 +1,92 @@
-// Where an app answers behind Traefik, as labels of its service. Pure.
+// Converts between an app's address and the Traefik labels on its service.
 import { z } from 'zod'
 import { domainName } from '../model/proxy.ts'
 
 const headerValue = z
   .string()
   .max(4000)
-  .regex(/^[^\0\r\n]*$/, 'A header has one line.')
+  .regex(/^[^\0\r\n]*$/, 'A header value must be a single line.')
 
 export const appAddress = z.object({
-  /** Links lead to the first; none: Traefik does not route to it. */
-  domains: z.array(domainName.min(1, 'Enter a domain, as in shop.example.com.')).max(20),
-  /** Only requests beneath it; empty: all. */
+  /** Links use the first domain. If the list is empty, Traefik does not route to the app. */
+  domains: z.array(domainName.min(1, 'Enter a domain, such as shop.example.com.')).max(20),
+  /** A path prefix. Empty matches all requests. */
   path: z
     .string()
     .trim()
     .max(500)
-    .regex(/^(?:\/[^\s`]*)?$/, 'A path begins with /.')
+    .regex(/^(?:\/[^\s`]*)?$/, 'The path must start with /.')
     .default(''),
-  /** Who may look at it, by a password; empty: everybody. */
+  /** The basic auth user. Empty makes the app public. */
   user: z
     .string()
     .trim()
     .max(100)
-    .regex(/^[^\s:,]*$/, 'A user name holds no spaces, colons and commas.')
+    .regex(/^[^\s:,]*$/, 'A user name cannot contain spaces, colons or commas.')
     .default(''),
-  /** Added to each answer. */
+  /** Added to every response. */
   headers: z
     .record(
-      z.string().regex(/^[A-Za-z0-9-]+$/, 'A header’s name holds letters, digits and - only.'),
+      z.string().regex(/^[A-Za-z0-9-]+$/, 'Use only letters, digits and hyphens in a header name.'),
       headerValue,
     )
     .default({}),
 })
 export type AppAddress = z.infer<typeof appAddress>
 
-export const routerOf = (app: string): string => `traefik.http.routers.${app}`
-export const middlewareOf = (app: string): string => `traefik.http.middlewares.${app}`
-export const loginKey = (app: string): string => `${middlewareOf(app)}-login.basicauth.users`
-const headerKey = (app: string): string => `${middlewareOf(app)}-headers.headers.customresponseheaders.`
+export const routerLabelPrefix = (app: string): string => `traefik.http.routers.${app}`
+export const middlewareLabelPrefix = (app: string): string => `traefik.http.middlewares.${app}`
+export const basicAuthKey = (app: string): string => `${middlewareLabelPrefix(app)}-login.basicauth.users`
+const headerKey = (app: string): string =>
+  `${middlewareLabelPrefix(app)}-headers.headers.customresponseheaders.`
 
-/** The rule by which Traefik knows its requests. */
-export function ruleOf({ domains, path }: Pick<AppAddress, 'domains' | 'path'>): string {
+export function toRouterRule({ domains, path }: Pick<AppAddress, 'domains' | 'path'>): string {
   const hosts = domains.map((domain) => `Host(\`${domain}\`)`).join(' || ')
   if (path === '' || path === '/') return hosts
   return `${domains.length > 1 ? `(${hosts})` : hosts} && PathPrefix(\`${path}\`)`
 }
 
-/** @param login as `htpasswd` writes it, `user:hash`; empty: none @returns with the names that routers list */
+/**
+ * @param credentials `user:hash` in htpasswd format, or empty for no basic auth
+ * @returns the labels, and the middleware names for routers to list
+ */
 export function middlewareLabels(
   app: string,
   { headers }: Pick<AppAddress, 'headers'>,
-  login: string,
+  credentials: string,
 ): { readonly labels: Record<string, string>; readonly names: string[] } {
   const added = Object.entries(headers).map(([name, value]): [string, string] => [
     `${headerKey(app)}${name}`,
     value,
   ])
   return {
-    labels: { ...(login === '' ? {} : { [loginKey(app)]: login }), ...Object.fromEntries(added) },
-    names: [...(login === '' ? [] : [`${app}-login`]), ...(added.length === 0 ? [] : [`${app}-headers`])],
+    labels: {
+      ...(credentials === '' ? {} : { [basicAuthKey(app)]: credentials }),
+      ...Object.fromEntries(added),
+    },
+    names: [
+      ...(credentials === '' ? [] : [`${app}-login`]),
+      ...(added.length === 0 ? [] : [`${app}-headers`]),
+    ],
   }
 }
 
-/** Name of the network by which Traefik reaches a service; null where it does not route to it. */
-export const networkOfProxy = (labels: Readonly<Record<string, string>>): string | null =>
+/** The network that Traefik uses to reach a service, or null if it does not route to the service. */
+export const getProxyNetwork = (labels: Readonly<Record<string, string>>): string | null =>
   labels['traefik.enable'] === 'true'
     ? (labels['traefik.swarm.network'] ?? labels['traefik.docker.network'] ?? null)
     : null
 
-/** Null where Traefik does not route to it, or by a rule that was written by hand. */
-export function addressIn(app: string, labels: Readonly<Record<string, string>>): AppAddress | null {
-  const rule = labels[`${routerOf(app)}.rule`] ?? ''
+/** Returns null if Traefik does not route to the app, or if the rule was written by hand. */
+export function readAppAddress(app: string, labels: Readonly<Record<string, string>>): AppAddress | null {
+  const rule = labels[`${routerLabelPrefix(app)}.rule`] ?? ''
   const domains = [...rule.matchAll(/Host\(`([^`]+)`\)/g)].map(([, domain = '']) => domain)
   const path = /PathPrefix\(`([^`]+)`\)/.exec(rule)?.[1] ?? ''
-  if (domains.length === 0 || rule !== ruleOf({ domains, path })) return null
-  const begin = headerKey(app)
+  if (domains.length === 0 || rule !== toRouterRule({ domains, path })) return null
+  const prefix = headerKey(app)
   const headers = Object.entries(labels).flatMap(([key, value]): [string, string][] =>
-    key.startsWith(begin) ? [[key.slice(begin.length), value]] : [],
+    key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [],
   )
-  const user = (labels[loginKey(app)] ?? '').split(':')[0] ?? ''
+  const user = (labels[basicAuthKey(app)] ?? '').split(':')[0] ?? ''
   return { domains, path, user, headers: Object.fromEntries(headers) }
 }

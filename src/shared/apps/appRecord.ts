@@ -1,8 +1,8 @@
-// Everything that is known of an app stands in the labels of its service. Pure.
+// An app's entire state is stored in the labels of its service.
 import { z } from 'zod'
-import { addressIn } from './appAddress.ts'
-import { markIn } from './appPreviews.ts'
-import { jsonLabel } from '../swarm/jsonLabel.ts'
+import { readAppAddress } from './appAddress.ts'
+import { readPreviewMark } from './appPreviews.ts'
+import { parseJsonLabel } from '../swarm/jsonLabel.ts'
 import {
   appSource,
   appType,
@@ -16,110 +16,110 @@ import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import { portAddress } from '../network/portAddress.ts'
 
-const key = 'swarmdeck.app'
-const parts = z.object({
+const appLabelKey = 'swarmdeck.app'
+const appRecordSchema = z.object({
   source: appSource,
   type: appType,
   port: z.number().int(),
   versions: z.array(appVersion),
-  /** Where it was edited; else each version has its own. */
+  /** Set if the user edited it. Otherwise the Dockerfile is determined for each version. */
   dockerfile: z.string().optional(),
-  /** New commits are deployed by whichever Swarmdeck runs. */
+  /** Any running Swarmdeck instance may deploy new commits. */
   autoDeploy: z.boolean().default(false),
-  /** The newest commit when somebody chose another one: it is not deployed by itself. */
+  /** The commit that was the latest when the user chose a different one. Auto-deploy skips it. */
   skipped: z.string().optional(),
-  /** Run once with each new version's image before it takes over, as a migration; empty: none. */
+  /** A command, such as a migration, that runs once in each new image before the rollout. Empty for none. */
   before: z.string().default(''),
-  /** A new version starts beside the present one and gets requests when somebody says so, as far as Traefik routes them. */
+  /** Starts new versions as a canary that gets traffic only on request. Applies to traffic through Traefik. */
   blueGreen: z.boolean().default(false),
-  /** Ids of the node that was chosen to build, and of the one that built last, which has the cache; empty: none. */
+  /** IDs of the selected build node and of the node that built last and has the cache. Empty for none. */
   buildOn: z.string().default(''),
   builtOn: z.string().default(''),
-  /** Where its images are pushed; empty: they reach the nodes over their links. */
+  /** The registry for the app's images. If empty, they are copied over the node connections. */
   registry: z.string().default(''),
-  /** A path, a command or `port`; empty: none. Left out: what the image allows. */
+  /** A path, a command, `port`, or empty for none. If omitted, it depends on what the image supports. */
   healthCheck: z.string().optional(),
-  /** Names of what its build reads as secrets. Who deploys has to know them. */
+  /** Names only. The instance that deploys must have the values. */
   buildSecrets: z.array(z.string()).default([]),
-  /** The stage of the Dockerfile that is built; left out: the last one. */
+  /** The Dockerfile stage to build. Default: the last stage. */
   target: z.string().optional(),
-  /** Names of variables that its build reads, and those of them that were changed since. */
+  /** The variables that the build reads. `unbuilt` lists any that have changed since the last build. */
   buildVariables: z.array(z.string()).optional(),
   unbuilt: z.array(z.string()).optional(),
-  /** Host name of the only node that it runs on because its volumes are there; empty: it runs anywhere. */
+  /** Host name of the node that has the app's volumes. Empty if the app can run on any node. */
   pinnedTo: z.string().default(''),
 })
-export type AppRecord = z.infer<typeof parts>
+export type AppRecord = z.infer<typeof appRecordSchema>
 
-/** The labels of nodes that have an image of an app begin so. */
-export const imageLabels = 'swarmdeck.app.'
+/** Prefix of the labels that mark a node as having an app's image. */
+export const imageLabelPrefix = 'swarmdeck.app.'
 
-export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[key] !== undefined
+export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[appLabelKey] !== undefined
 
-export const recordIn = (labels: Readonly<Record<string, string>>): AppRecord | null =>
-  jsonLabel(parts, labels[key])
+export const readAppRecord = (labels: Readonly<Record<string, string>>): AppRecord | null =>
+  parseJsonLabel(appRecordSchema, labels[appLabelKey])
 
-export const recordLabel = (app: z.input<typeof parts>): Record<string, string> => ({
-  [key]: JSON.stringify(app),
+export const toAppRecordLabel = (app: z.input<typeof appRecordSchema>): Record<string, string> => ({
+  [appLabelKey]: JSON.stringify(app),
 })
 
-/** So many versions can be switched to; the images of older ones may go. */
-const keptVersions = 5
+/** The number of versions available for rollback. Older images may be pruned. */
+const MAX_VERSIONS = 5
 export const withVersion = (versions: readonly AppVersion[], newest: AppVersion): AppVersion[] =>
-  [newest, ...versions.filter(({ image }) => image !== newest.image)].slice(0, keptVersions)
+  [newest, ...versions.filter(({ image }) => image !== newest.image)].slice(0, MAX_VERSIONS)
 
 const claimKey = 'swarmdeck.app.claim'
-const claim = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
+const claimSchema = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
- * Who last began to deploy, and which commit. It stays when that fails or is cut off: a commit is deployed by itself only once,
- * whoever watches the repository.
+ * Records who started the last deployment, and of which commit. It survives a failed or interrupted deployment,
+ * so a commit is auto-deployed only once, however many instances watch the repository.
  */
-export type DeployClaim = z.infer<typeof claim>
-export const claimIn = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
-  jsonLabel(claim, labels[claimKey])
+export type DeployClaim = z.infer<typeof claimSchema>
+export const readDeployClaim = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
+  parseJsonLabel(claimSchema, labels[claimKey])
 export const claimLabel = (by: DeployClaim): Record<string, string> => ({ [claimKey]: JSON.stringify(by) })
 
-const nextKey = 'swarmdeck.app.next'
-const next = z.object({
+const canaryKey = 'swarmdeck.app.next'
+const canarySchema = z.object({
   app: z.string(),
   version: appVersion,
-  /** Since when it has its share of requests. */
+  /** When the current traffic share was set. */
   since: z.iso.datetime(),
-  /** It gets more by itself, step by step. */
+  /** Whether the share increases automatically. */
   grows: z.boolean().default(false),
-  /** Error lines a minute of the present version before the new one got requests; null where they are not known. */
+  /** Error lines per minute in the current version before the canary got traffic. Null if unknown. */
   errorsBefore: z.number().nullable().default(null),
-  /** Why it lost its requests by itself; empty: it did not. */
+  /** The reason for an automatic traffic rollback, or empty if there was none. */
   wentBack: z.string().default(''),
 })
-/** Of the service that runs an app's next version beside the present one. */
-export type NextRecord = z.infer<typeof next>
-export const nextIn = (labels: Readonly<Record<string, string>>): NextRecord | null =>
-  jsonLabel(next, labels[nextKey])
-export const nextLabel = (record: NextRecord): Record<string, string> => ({
-  [nextKey]: JSON.stringify(record),
+/** Stored on the service that runs an app's next version alongside the current one. */
+export type CanaryRecord = z.infer<typeof canarySchema>
+export const readCanaryRecord = (labels: Readonly<Record<string, string>>): CanaryRecord | null =>
+  parseJsonLabel(canarySchema, labels[canaryKey])
+export const toCanaryLabel = (record: CanaryRecord): Record<string, string> => ({
+  [canaryKey]: JSON.stringify(record),
 })
 
-/** Percent of all requests; where the share grows by itself, each for so long (milliseconds). */
+/** Percentages of all requests. In an automatic rollout, each step lasts `SHARE_STEP_MS`. */
 export const shareSteps: readonly number[] = [10, 25, 50, 100]
-export const shareStepMs = 10 * 60_000
+export const SHARE_STEP_MS = 10 * 60_000
 export const nextShare = (percent: number): number => shareSteps.find((step) => step > percent) ?? 100
 
-/** Traefik takes tasks of both services for servers of one, each by its own weight. */
+/** Traefik treats the tasks of both services as weighted servers of a single load balancer. */
 export const weightKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.weight`
 const weightOf = (app: string, { labels, desired }: Pick<Service, 'labels' | 'desired'>): number =>
   Number(labels[weightKey(app)] ?? 1) * Math.max(1, desired)
 
-/** The weights of one task each, so that the next version gets `percent` of all requests. */
+/** Per-task weights that send `percent` of all requests to the next version. */
 export function weightsFor(
   percent: number,
-  { present, next: coming }: { readonly present: number; readonly next: number },
+  { present: current, next: canaryTasks }: { readonly present: number; readonly next: number },
 ): { readonly present: number; readonly next: number } {
-  const weights = [(100 - percent) * Math.max(1, coming), percent * Math.max(1, present)] as const
-  const common = divisor(...weights)
+  const weights = [(100 - percent) * Math.max(1, canaryTasks), percent * Math.max(1, current)] as const
+  const common = gcd(...weights)
   return { present: weights[0] / common, next: weights[1] / common }
 }
-const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b))
+const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
  * The newest commit of the repository, or null if the app runs it or built it last. Older versions do not count: after a forced
@@ -129,12 +129,12 @@ export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,
   { newest }: Pick<AppCommits, 'newest'>,
 ): string | null {
-  const latest = versions.filter(({ image }, at) => at === 0 || image === current)
+  const latest = versions.filter(({ image }, index) => index === 0 || image === current)
   return newest === null || latest.some(({ commit }) => newest.startsWith(commit)) ? null : newest
 }
 
 /** The commits that are not deployed yet, newest first; empty if they are not known. */
-export function waitingCommits(
+export function pendingCommits(
   app: Pick<App, 'versions' | 'current'>,
   { recent }: Pick<AppCommits, 'recent'>,
 ): RepositoryCommit[] {
@@ -145,19 +145,19 @@ export function waitingCommits(
   return deployed === -1 ? recent : recent.slice(0, Math.max(deployed, 1))
 }
 
-export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): App[] {
-  const services = [...given]
-  const coming = new Map(
-    services.flatMap((service): [string, { service: Service; record: NextRecord }][] => {
-      const record = nextIn(service.labels)
+export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode>): App[] {
+  const services = [...serviceList]
+  const canaries = new Map(
+    services.flatMap((service): [string, { service: Service; record: CanaryRecord }][] => {
+      const record = readCanaryRecord(service.labels)
       return record === null ? [] : [[record.app, { service, record }]]
     }),
   )
-  const nextOf = (present: Service): App['next'] => {
-    const beside = coming.get(present.name)
-    if (beside === undefined) return null
-    const { service, record } = beside
-    const [old, fresh] = [weightOf(present.name, present), weightOf(present.name, service)]
+  const canaryOf = (current: Service): App['next'] => {
+    const canary = canaries.get(current.name)
+    if (canary === undefined) return null
+    const { service, record } = canary
+    const [currentWeight, canaryWeight] = [weightOf(current.name, current), weightOf(current.name, service)]
     return {
       serviceId: service.id,
       version: record.version,
@@ -165,18 +165,21 @@ export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): Ap
       grows: record.grows,
       errorsBefore: record.errorsBefore,
       wentBack: record.wentBack,
-      percent: old + fresh === 0 ? 0 : Math.round((100 * fresh) / (old + fresh)),
+      percent:
+        currentWeight + canaryWeight === 0
+          ? 0
+          : Math.round((100 * canaryWeight) / (currentWeight + canaryWeight)),
       running: service.running,
       desired: service.desired,
     }
   }
-  const all = [...nodes]
+  const allNodes = [...nodes]
   return services
     .flatMap((service): App[] => {
-      const found = recordIn(service.labels)
+      const found = readAppRecord(service.labels)
       if (found === null) return []
       const { id, name, image, labels, ports, running, desired } = service
-      const route = addressIn(name, labels)
+      const route = readAppAddress(name, labels)
       const isSecure = labels[`traefik.http.routers.${name}.tls`] === 'true'
       const [port] = ports
       const url =
@@ -184,9 +187,9 @@ export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): Ap
           ? `${isSecure ? 'https' : 'http'}://${route.domains[0]}${route.path}`
           : port === undefined
             ? null
-            : (portAddress(port, all)?.url ?? null)
-      const preview = markIn(labels)
-      const live = { serviceId: id, current: image, url, running, desired, next: nextOf(service) }
+            : (portAddress(port, allNodes)?.url ?? null)
+      const preview = readPreviewMark(labels)
+      const live = { serviceId: id, current: image, url, running, desired, next: canaryOf(service) }
       return [{ ...found, ...live, name, ...(preview && { preview }) }]
     })
     .sort((a, b) => a.name.localeCompare(b.name))

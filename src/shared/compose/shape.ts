@@ -1,74 +1,73 @@
-// What a place in a compose file may hold. The key table is made of these; checks, completion and hover read them.
+// Building blocks for the stack file schema. A shape describes the values allowed at one position.
 
 import { assertNever } from '../errors.ts'
 
 export type ScalarType = 'text' | 'number' | 'whole' | 'flag' | 'nothing'
 
-interface Aged {
-  /** The minor version of 3.x from which on it may be so. */
+interface Versioned {
+  /** The first 3.x minor version that allows this shape. */
   readonly since?: number
 }
 
-export interface ScalarShape extends Aged {
+export interface ScalarShape extends Versioned {
   readonly kind: 'scalar'
   readonly types: readonly ScalarType[]
-  /** Nothing else is allowed. */
+  /** If set, only these values are allowed. */
   readonly values?: readonly string[]
-  /** Offered, and what Swarm understands; the file's format takes others too. */
-  readonly usual?: readonly string[]
+  /** Values that Swarm understands, offered as completions. The file format also accepts others. */
+  readonly suggestions?: readonly string[]
   readonly format?: 'duration'
   readonly min?: number
 }
 
-export interface ListShape extends Aged {
+export interface ListShape extends Versioned {
   readonly kind: 'list'
   readonly of: Shape
   readonly unique?: boolean
 }
 
-export interface MapShape extends Aged {
+export interface MapShape extends Versioned {
   readonly kind: 'map'
   readonly keys: readonly ComposeKey[]
-  /** Keys of the writer's own choosing, such as the names of services. */
+  /** User-defined keys, such as service names. */
   readonly names?: {
     readonly pattern: RegExp
     readonly shape: Shape
     readonly doc: string
-    /** Whether a key that does not match is refused; else it is left alone. */
+    /** Whether a key that does not match is rejected instead of ignored. */
     readonly strict: boolean
   }
-  /** The minor version from which on unknown keys are taken and left alone. */
-  readonly open?: number
-  /** The minor version from which on `x-` keys are taken. */
+  /** The first minor version that accepts and ignores unknown keys. */
+  readonly allowsUnknownSince?: number
+  /** The first minor version that accepts `x-` keys. */
   readonly extensions?: number
   readonly required?: readonly string[]
 }
 
-export interface EitherShape extends Aged {
+export interface EitherShape extends Versioned {
   readonly kind: 'either'
   readonly of: readonly (ScalarShape | ListShape | MapShape)[]
 }
 
 export type Shape = ScalarShape | ListShape | MapShape | EitherShape
 
-/** One key, with what there is to say about it. */
 export interface ComposeKey {
   readonly name: string
-  /** One plain sentence. */
+  /** Short help text for the editor. */
   readonly doc: string
-  /** In words, as in `text or list of texts`. */
+  /** A readable description, such as `a string or a list`. */
   readonly type: string
-  /** What it may be or usually is; empty where anything goes. */
+  /** Allowed or suggested values. Empty if any value is allowed. */
   readonly values: readonly string[]
-  /** As in `3.7`; empty where every version 3 has it. */
+  /** For example `3.7`. Empty if all 3.x versions support the key. */
   readonly since: string
-  /** Why Swarm does nothing with it; empty where it does. */
+  /** Why Swarm ignores the key. Empty if Swarm supports it. */
   readonly ignored: string
   readonly shape: Shape
 }
 
 interface KeyExtras {
-  /** The minor version of 3.x from which on there is such a key. */
+  /** The first 3.x minor version that supports the key. */
   readonly since?: number
   readonly ignored?: string
 }
@@ -77,7 +76,7 @@ export function key(name: string, shape: Shape, doc: string, extras: KeyExtras =
   return {
     name,
     doc,
-    type: shapeInWords(shape),
+    type: describeShape(shape),
     values: valuesOf(shape),
     since: extras.since === undefined ? '' : `3.${extras.since}`,
     ignored: extras.ignored ?? '',
@@ -87,36 +86,36 @@ export function key(name: string, shape: Shape, doc: string, extras: KeyExtras =
 
 const scalar = (...types: readonly ScalarType[]): ScalarShape => ({ kind: 'scalar', types })
 export const text = scalar('text')
-export const whole = scalar('whole')
+export const integer = scalar('whole')
 export const number = scalar('number')
 export const flag = scalar('flag')
 export const textOrNumber = scalar('text', 'number')
-export const textOrNothing = scalar('text', 'nothing')
-export const wholeOrText = scalar('whole', 'text')
-export const textNumberOrNothing = scalar('text', 'number', 'nothing')
+export const textOrNull = scalar('text', 'nothing')
+export const integerOrText = scalar('whole', 'text')
+export const textNumberOrNull = scalar('text', 'number', 'nothing')
 export const duration: ScalarShape = { kind: 'scalar', types: ['text'], format: 'duration' }
 export const oneOf = (...values: readonly string[]): ScalarShape => ({
   kind: 'scalar',
   types: ['text'],
   values,
 })
-export const usually = (...usual: readonly string[]): ScalarShape => ({
+export const suggested = (...suggestions: readonly string[]): ScalarShape => ({
   kind: 'scalar',
   types: ['text'],
-  usual,
+  suggestions,
 })
 export const list = (of: Shape, unique = false): ListShape => ({ kind: 'list', of, unique })
 export const texts = list(text, true)
 export const either = (...of: EitherShape['of']): EitherShape => ({ kind: 'either', of })
 export const textOrTexts = either(text, texts)
-export const map = (keys: readonly ComposeKey[], more: Partial<MapShape> = {}): MapShape => ({
-  ...more,
+export const map = (keys: readonly ComposeKey[], options: Partial<MapShape> = {}): MapShape => ({
+  ...options,
   kind: 'map',
   keys,
 })
 
-/** Names to values of the writer's own choosing. */
-export const free = (shape: Shape, doc = 'A name of your own choosing.'): MapShape =>
+/** A mapping with user-defined keys. */
+export const recordOf = (shape: Shape, doc = 'A name of your choice.'): MapShape =>
   map([], { names: { pattern: /^.+$/s, shape, doc, strict: false } })
 
 /** `KEY=value` in a list, or `KEY: value` in a mapping. */
@@ -124,49 +123,49 @@ export const listOrMap = either(
   map([], {
     names: {
       pattern: /^.+$/s,
-      shape: textNumberOrNothing,
-      doc: 'A name of your own choosing.',
+      shape: textNumberOrNull,
+      doc: 'A name of your choice.',
       strict: true,
     },
   }),
   texts,
 )
 
-export const typeWords: Readonly<Record<ScalarType, string>> = {
-  text: 'text',
+export const typeLabels: Readonly<Record<ScalarType, string>> = {
+  text: 'a string',
   number: 'a number',
   whole: 'a whole number',
   flag: 'true or false',
-  nothing: 'nothing',
+  nothing: 'null',
 }
 
-/** `text or a list` */
-export function shapeInWords(shape: Shape): string {
+/** For example `a string or a list`. */
+export function describeShape(shape: Shape): string {
   switch (shape.kind) {
     case 'scalar':
       return shape.format === 'duration'
         ? 'a duration such as 1m30s'
-        : orWords(shape.types.map((each) => typeWords[each]))
+        : joinWithOr(shape.types.map((each) => typeLabels[each]))
     case 'list':
       return 'a list'
     case 'map':
       return 'a mapping'
     case 'either':
-      return orWords([...new Set(shape.of.map(shapeInWords))])
+      return joinWithOr([...new Set(shape.of.map(describeShape))])
     default:
       return assertNever(shape)
   }
 }
 
 /** `a, b or c` */
-export const orWords = (words: readonly string[]): string =>
+export const joinWithOr = (words: readonly string[]): string =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1) ?? ''}`
 
 function valuesOf(shape: Shape): readonly string[] {
   switch (shape.kind) {
     case 'scalar':
       if (shape.types.includes('flag')) return ['true', 'false']
-      return shape.values ?? shape.usual ?? []
+      return shape.values ?? shape.suggestions ?? []
     case 'list':
       return valuesOf(shape.of)
     case 'map':

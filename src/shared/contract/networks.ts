@@ -1,19 +1,19 @@
-// One network in full; all of them come with the live picture, and what changes them are actions.
+// Details of one network. The list is part of the live cluster state, and changes go through actions.
 import { z } from 'zod'
 import { networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './define.ts'
-import { named } from './forStacks.ts'
-import { parts, serviceOfTask } from '../access/stackParts.ts'
+import { scopedByField } from './stackRules.ts'
+import { toStackResources, serviceOfTask } from '../access/stackScope.ts'
 
 export const networksContract = {
-  /** By id or name, with the containers on every node that has a link. Errors: `engine.notFound`. */
+  /** By ID or name. Includes the containers on every connected node. Errors: `engine.notFound`. */
   get: query(onConnection.extend({ network: z.string().min(1) }), networkDetails, {
     stacks: {
-      ...named('network'),
+      ...scopedByField('network'),
       show: (network, own, { connectionId }) => ({
         ...network,
-        services: network.services.filter(({ id }) => own.has(connectionId, parts('service', id))),
+        services: network.services.filter(({ id }) => own.has(connectionId, toStackResources('service', id))),
         containers: network.containers.filter(({ name }) => own.has(connectionId, serviceOfTask(name))),
       }),
     },

@@ -1,16 +1,16 @@
-// Secrets, read; what changes them are actions. Their values never come back from the engine.
+// Read access to secrets. They are changed through actions. Docker never returns their values.
 import { z } from 'zod'
 import { swarmObject } from '../model/swarmObject.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { named, ownObjects, ownUsers } from './forStacks.ts'
+import { scopedByField, filterObjects, filterObjectUsers } from './stackRules.ts'
 
 export const secretsContract = {
-  list: query(onConnection, z.array(swarmObject), { stacks: ownObjects }),
+  list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
   /** By id or name. Errors: `engine.notFound`. */
   get: query(onConnection.extend({ secret: z.string().min(1) }), swarmObject, {
-    stacks: { ...named('secret'), show: ownUsers },
+    stacks: { ...scopedByField('secret'), show: filterObjectUsers },
   }),
-  /** All of them, again whenever one of them or a service that may use them changes. */
-  watch: stream('latest', onConnection, z.array(swarmObject), { stacks: ownObjects }),
+  /** Emits the full list whenever a secret, or a service that may use one, changes. */
+  watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
 }

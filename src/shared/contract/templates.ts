@@ -1,31 +1,25 @@
-// Templates that a stack can begin with: Swarmdeck's own, and those of catalogues that were added.
+// Stack templates, both built in and from added catalogs.
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
-import {
-  catalogue,
-  catalogueSource,
-  stackFirstVisit,
-  templateAnswers,
-  templateEntry,
-} from '../model/template.ts'
+import { catalog, catalogSource, stackFirstVisit, templateAnswers, templateEntry } from '../model/template.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
-import { named, ofNoStack } from './forStacks.ts'
+import { scopedByField, stackIndependent } from './stackRules.ts'
 
 export const templatesContract = {
-  list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalogue) }), {
+  list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalog) }), {
     clusters: 'none',
-    stacks: ofNoStack,
+    stacks: stackIndependent,
   }),
-  /** Clones a catalogue, or an added one again. Errors: `git.*`, `input.invalid` where it has no templates. */
-  addCatalogue: command(catalogueSource, catalogue, { role: 'admin' }),
-  /** Looks for a newer commit. Errors: as `addCatalogue`. */
-  refreshCatalogue: command(catalogueSource.pick({ url: true }), z.void(), { role: 'admin' }),
-  /** Stacks that were made from its templates stay. */
-  removeCatalogue: command(catalogueSource.pick({ url: true }), z.void(), { role: 'admin' }),
+  /** Clones a catalog, even if it was added before. Errors: `git.*`, `input.invalid` if it has no templates. */
+  addCatalogue: command(catalogSource, catalog, { role: 'admin' }),
+  /** Checks for a newer commit. Errors: same as `addCatalogue`. */
+  refreshCatalogue: command(catalogSource.pick({ url: true }), z.void(), { role: 'admin' }),
+  /** Stacks created from the catalog's templates are not affected. */
+  removeCatalogue: command(catalogSource.pick({ url: true }), z.void(), { role: 'admin' }),
   /**
-   * The files of a new stack, with these answers and generated passwords; changes nothing.
-   * Errors: `engine.notFound` where there is no such template, `input.invalid` at a field, `git.*`.
+   * Renders the files for a new stack from these answers and generated passwords. Changes nothing.
+   * Errors: `engine.notFound` for an unknown template, `input.invalid` on a field, `git.*`.
    */
   files: query(
     onConnection.extend({
@@ -35,10 +29,10 @@ export const templatesContract = {
       answers: templateAnswers,
     }),
     stackSource,
-    { role: 'operator', stacks: named('stack') },
+    { role: 'operator', stacks: scopedByField('stack') },
   ),
   /** Null if the stack was not created from a template. */
   firstVisit: query(onConnection.extend({ stack: stackName }), stackFirstVisit.nullable(), {
-    stacks: named('stack'),
+    stacks: scopedByField('stack'),
   }),
 }

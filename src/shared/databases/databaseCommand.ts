@@ -1,4 +1,4 @@
-// Reads options from the command of a database server, also if a shell runs it. Pure.
+// Reads options from a database server's command, even if it is wrapped in a shell.
 
 const SHELL = /(?:^|\/)(?:ba|a|da)?sh$/
 const SHELL_WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"';&|])+/g
@@ -9,7 +9,9 @@ export const splitWords = (text: string): string[] =>
 
 /** For `sh -c SCRIPT`, the words of the script. Otherwise the command itself. */
 export function commandWords(command: readonly string[]): readonly string[] {
-  const flag = command.findIndex((word, at) => /^-\w*c$/.test(word) && command.slice(0, at).some(isShell))
+  const flag = command.findIndex(
+    (word, index) => /^-\w*c$/.test(word) && command.slice(0, index).some(isShell),
+  )
   return flag === -1 ? command : command.slice(flag + 1).flatMap(splitWords)
 }
 
@@ -21,11 +23,11 @@ const isShell = (word: string): boolean => SHELL.test(word)
  */
 export function optionValue(words: readonly string[], ...names: readonly string[]): string | null {
   let found: string | null = null
-  for (const [at, word] of words.entries()) {
-    const option = words[at - 1] === '-c' ? `--${word}` : word.replace(/^-c(?=\w+=)/, '--')
+  for (const [index, word] of words.entries()) {
+    const option = words[index - 1] === '-c' ? `--${word}` : word.replace(/^-c(?=\w+=)/, '--')
     const [, name = '', value] =
       /^(--[\w.-]+)(?:[= ](.*))?$/s.exec(option) ?? /^(-\w)(.+)?$/s.exec(option) ?? []
-    if (names.includes(name.replaceAll('_', '-'))) found = value ?? words[at + 1] ?? null
+    if (names.includes(name.replaceAll('_', '-'))) found = value ?? words[index + 1] ?? null
   }
   return found
 }
@@ -34,11 +36,11 @@ export function optionValue(words: readonly string[], ...names: readonly string[
 export const variableValue = (env: readonly string[], name: string): string | null =>
   env.findLast((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) || null
 
-/** Variables in which Redis Stack and Valkey take more options. */
+/** Redis Stack and Valkey read extra options from these variables. */
 export const REDIS_OPTION_VARIABLES = ['REDIS_ARGS', 'VALKEY_EXTRA_FLAGS']
 
-/** Every word that a server gets as an option, from its command and its variables. */
-export const serverWords = (command: readonly string[], env: readonly string[]): string[] => [
+/** All arguments that the server receives, from its command and its variables. */
+export const serverArgs = (command: readonly string[], env: readonly string[]): string[] => [
   ...commandWords(command),
   ...REDIS_OPTION_VARIABLES.flatMap((name) => splitWords(variableValue(env, name) ?? '')),
 ]

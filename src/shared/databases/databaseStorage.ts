@@ -1,13 +1,13 @@
-// Which services are databases, whether a dump backs them up, and which mount holds their data. Pure.
+// Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
-import { optionValue, serverWords, variableValue } from './databaseCommand.ts'
+import { optionValue, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
 
-/** On volumes and services: `false` excludes them from backups of everything, `volume` copies files, and a database kind forces a dump. */
+/** On volumes and services: `false` skips them in full backups, `volume` copies files, and a kind forces a dump. */
 export const backupLabel = 'swarmdeck.backup'
 
-/** By the last part of an image's path. Names are exact, because exporters and consoles are named after their database, too. */
+/** Matched exactly against the last path segment, because exporters and admin tools have similar names. */
 const DUMPED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   postgres: ['postgres', 'postgis', 'pgvector', 'pgvecto-rs'],
   mysql: ['mysql', 'mariadb'],
@@ -27,7 +27,7 @@ const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\
 
 const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''
 
-/** The kind that the label or the image's name gives, whether or not it is dumped. */
+/** Detects the kind from the label or image name, whether or not the database is dumped. */
 export function databaseKindOf(image: string, labels: Readonly<Record<string, string>>): DatabaseKind | null {
   const name = nameOf(image)
   return (
@@ -57,15 +57,15 @@ export interface ServerSettings {
 
 export interface DataLayout {
   readonly folder: string
-  /** The image's `VOLUME` paths. Each hides what a mount above it holds there. */
+  /** The image's `VOLUME` paths. Each one shadows any mount of a parent folder. */
   readonly volumes: readonly string[]
-  /** A file or folder in `folder` that every server with data has. */
+  /** A file or folder that exists in `folder` whenever the server has data. */
   readonly marker: string
 }
 
 export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLayout {
   const { image, env, command, targets } = settings
-  const words = serverWords(command, env)
+  const words = serverArgs(command, env)
   const marker = {
     postgres: 'PG_VERSION',
     mysql: 'mysql',
@@ -77,8 +77,10 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
     const root = `/bitnami/${product ?? (kind === 'postgres' ? 'postgresql' : kind)}`
     return { folder: `${root}/${kind === 'mongodb' ? 'data/db' : 'data'}`, volumes: [], marker }
   }
-  const layout = (given: string | null, standard: string, volumes = [standard]): DataLayout => ({
-    folder: cleanPath(given === null ? standard : given.startsWith('/') ? given : `${standard}/${given}`),
+  const layout = (configured: string | null, standard: string, volumes = [standard]): DataLayout => ({
+    folder: cleanPath(
+      configured === null ? standard : configured.startsWith('/') ? configured : `${standard}/${configured}`,
+    ),
     volumes,
     marker,
   })
@@ -87,13 +89,13 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
     return layout(optionValue(words, '--dbpath'), '/data/db', ['/data/db', '/data/configdb'])
   if (kind === 'redis')
     return layout(optionValue(words, '--dir') ?? variableValue(env, 'REDIS_DATA_DIR'), '/data')
-  const given = optionValue(words, '-D', '--data-directory') ?? variableValue(env, 'PGDATA')
+  const configured = optionValue(words, '-D', '--data-directory') ?? variableValue(env, 'PGDATA')
   if (nameOf(image) === 'timescaledb-ha' || targets.some((target) => isWithin(target, '/home/postgres')))
-    return layout(given, '/home/postgres/pgdata/data', [])
+    return layout(configured, '/home/postgres/pgdata/data', [])
   const major = postgresMajor(settings)
   return major < 18
-    ? layout(given, '/var/lib/postgresql/data')
-    : layout(given, `/var/lib/postgresql/${major}/docker`, ['/var/lib/postgresql'])
+    ? layout(configured, '/var/lib/postgresql/data')
+    : layout(configured, `/var/lib/postgresql/${major}/docker`, ['/var/lib/postgresql'])
 }
 
 const isBitnami = ({ image, targets }: ServerSettings): boolean =>
@@ -109,18 +111,18 @@ function postgresMajor({ image, env, targets }: ServerSettings): number {
 }
 
 function cleanPath(path: string): string {
-  const parts: string[] = []
+  const segments: string[] = []
   for (const part of path.split('/')) {
-    if (part === '..') parts.pop()
-    else if (part !== '' && part !== '.') parts.push(part)
+    if (part === '..') segments.pop()
+    else if (part !== '' && part !== '.') segments.push(part)
   }
-  return `/${parts.join('/')}`
+  return `/${segments.join('/')}`
 }
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
 
 /** The deepest mount that contains the folder. Of two at the same path, the first wins. */
-export const mountHolding = <T extends { readonly target: string }>(
+export const findContainingMount = <T extends { readonly target: string }>(
   folder: string,
   mounts: readonly T[],
 ): T | undefined =>
@@ -128,7 +130,7 @@ export const mountHolding = <T extends { readonly target: string }>(
     .filter(({ target }) => isWithin(folder, target))
     .toSorted((a, b) => b.target.length - a.target.length)[0]
 
-const texts = z.array(z.string()).nullish()
+const stringList = z.array(z.string()).nullish()
 const mountRecord = z.object({
   Type: z.string().nullish(),
   Source: z.string().nullish(),
@@ -139,9 +141,9 @@ const specRecord = z.object({
   TaskTemplate: z.object({
     ContainerSpec: z.object({
       Image: z.string(),
-      Env: texts,
-      Command: texts,
-      Args: texts,
+      Env: stringList,
+      Command: stringList,
+      Args: stringList,
       Mounts: z.array(mountRecord).nullish(),
     }),
   }),
@@ -184,12 +186,12 @@ export function databaseStorage(
     source: '',
     target: cleanPath(path),
   }))
-  const holder = mountHolding(folder, [...mounts, ...anonymous])
+  const holder = findContainingMount(folder, [...mounts, ...anonymous])
   const mount = holder === undefined || holder.source === '' ? null : holder
   const mountAt = holder?.target ?? folder
   const hidden =
     mount === null
-      ? mountHolding(
+      ? findContainingMount(
           folder,
           mounts.filter(({ source }) => source !== ''),
         )
@@ -223,7 +225,7 @@ function explainNotDumped(
   if (label === kind) return null
   if (label === 'volume') return `The service has the label ${backupLabel}=volume.`
   if (!isKnownImage(kind, settings.image) || isBitnami(settings))
-    return 'A dump of this image is not known to load correctly.'
+    return 'Dumps from this image have not been verified to restore correctly.'
   return kind === 'redis' && hasRedisConfigFile(settings)
     ? 'Its configuration file may rename or move the data files.'
     : null
@@ -234,7 +236,7 @@ export function hasRedisConfigFile({
   command,
   targets,
 }: Pick<ServerSettings, 'command' | 'targets'>): boolean {
-  const words = serverWords(command, [])
+  const words = serverArgs(command, [])
   const server = words.findLastIndex((word) => /(?:^|\/)(?:redis|valkey)(?:-stack)?-server$/.test(word))
   const first = words[server + 1] ?? '--'
   return (

@@ -1,22 +1,22 @@
-// Who did what from here, with the command line and the outcome. Kept in the database; holds no secret.
+// The audit log records who did what in Swarmdeck, with the command and the outcome. It contains no secrets.
 import { z } from 'zod'
-import { parts, serviceOfTask, type Parts } from '../access/stackParts.ts'
+import { toStackResources, serviceOfTask, type StackResources } from '../access/stackScope.ts'
 
 export const auditEntry = z.object({
   id: z.number().int(),
   at: z.iso.datetime(),
   connectionId: z.string().nullable(),
   connectionName: z.string(),
-  /** The OS login of whoever runs Swarmdeck, and `desktop`, `browser` or `rest`. */
+  /** The name of the caller. On the desktop, this is the OS user. */
   who: z.string(),
   via: z.enum(['desktop', 'browser', 'rest']),
-  /** As in `service.scale` or `connection.add`. */
+  /** For example, `service.scale` or `connection.add`. */
   what: z.string(),
   target: z.string(),
-  /** One clause, as in `scaled to 5 replicas`. */
+  /** One clause, such as `scaled to 5 replicas`. */
   text: z.string(),
   command: z.string().nullable(),
-  /** `running` until it converged, failed, …; `refused` where it never began. */
+  /** `refused` means that the action never started. */
   outcome: z.enum([
     'running',
     'done',
@@ -34,11 +34,11 @@ export const auditEntry = z.object({
 export type AuditEntry = z.infer<typeof auditEntry>
 
 /** Decides whether a token that is limited to stacks sees the entry. */
-export function partsOfEntry({ what, target }: AuditEntry): Parts {
+export function auditEntryResources({ what, target }: AuditEntry): StackResources {
   if (/^(?:service\.|task\.|terminal\.open|port\.forward|volume\.(?:un)?mount)/.test(what))
     return serviceOfTask(target)
   const kind = (['stack', 'secret', 'config', 'network', 'volume'] as const).find((each) =>
     what.startsWith(`${each}.`),
   )
-  return kind === undefined ? null : parts(kind, target)
+  return kind === undefined ? null : toStackResources(kind, target)
 }

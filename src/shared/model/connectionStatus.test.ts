@@ -1,9 +1,8 @@
-// A badge says at a glance how a cluster stands, and never calls one well that nobody reaches.
 import { expect, test } from 'vitest'
 import type { AppErrorData } from '../errors.ts'
-import type { ConnectionGlance } from './cluster.ts'
+import type { ConnectionSummary } from './cluster.ts'
 import type { LinkState } from './connection.ts'
-import { glanceStatus, glanceSummary } from './connectionStatus.ts'
+import { getClusterStatus, formatStatusCounts } from './connectionStatus.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 const connected: LinkState = {
@@ -27,7 +26,7 @@ const failed = (code: AppErrorData['code'], nextTryAt: string | null = null): Li
   nextTryAt,
   error: error(code),
 })
-const glance = (part: Partial<ConnectionGlance>): ConnectionGlance => ({
+const summary = (overrides: Partial<ConnectionSummary>): ConnectionSummary => ({
   connectionId: 'c1',
   link: connected,
   problem: null,
@@ -38,54 +37,54 @@ const glance = (part: Partial<ConnectionGlance>): ConnectionGlance => ({
   fullestDisk: null,
   figures: null,
   asOf: at,
-  ...part,
+  ...overrides,
 })
 
-test('a cluster out of reach is not shown as well, though it was well when last seen', () => {
-  expect(glanceStatus(glance({ link: failed('ssh.unreachable', at) }))).toEqual({
+test('an unreachable cluster is not shown as healthy, even if it was healthy when last seen', () => {
+  expect(getClusterStatus(summary({ link: failed('ssh.unreachable', at) }))).toEqual({
     status: 'bad',
-    word: 'Out of reach',
+    word: 'Unreachable',
   })
 })
 
-test('a key to compare or a secret to enter waits for the user', () => {
-  expect(glanceStatus(glance({ link: failed('ssh.hostKeyUnknown') })).status).toBe('warn')
-  expect(glanceStatus(glance({ link: failed('ssh.hostKeyChanged') }))).toEqual({
+test('an unknown host key needs user input, and a changed host key is a failure', () => {
+  expect(getClusterStatus(summary({ link: failed('ssh.hostKeyUnknown') })).status).toBe('warn')
+  expect(getClusterStatus(summary({ link: failed('ssh.hostKeyChanged') }))).toEqual({
     status: 'bad',
     word: 'Failed',
   })
 })
 
-test('an engine without a swarm is no healthy cluster, and no broken one either', () => {
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.none') }))).toEqual({
+test('an engine without a swarm is neither healthy nor failed', () => {
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.none') }))).toEqual({
     status: 'idle',
-    word: 'In no swarm',
+    word: 'Not in a swarm',
   })
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.notManager') })).status).toBe('idle')
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.notManager') })).status).toBe('idle')
 })
 
-test('a locked manager waits for the user, a lost quorum is bad', () => {
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.locked') }))).toEqual({
+test('a locked manager is on hold, and a lost quorum is an error', () => {
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.locked') }))).toEqual({
     status: 'hold',
     word: 'Locked',
   })
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.noQuorum') }))).toEqual({
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.noQuorum') }))).toEqual({
     status: 'bad',
-    word: 'Without a majority',
+    word: 'No quorum',
   })
 })
 
-test('all connections add up in one line', () => {
+test('summarizes all connections in one line', () => {
   expect(
-    glanceSummary([
-      glance({}),
-      glance({}),
-      glance({ overall: 'degraded' }),
-      glance({ link: failed('ssh.unreachable', at) }),
-      glance({ link: failed('ssh.secretNeeded') }),
-      glance({ link: failed('ssh.authFailed') }),
-      glance({ link: { state: 'idle' } }),
+    formatStatusCounts([
+      summary({}),
+      summary({}),
+      summary({ overall: 'degraded' }),
+      summary({ link: failed('ssh.unreachable', at) }),
+      summary({ link: failed('ssh.secretNeeded') }),
+      summary({ link: failed('ssh.authFailed') }),
+      summary({ link: { state: 'idle' } }),
     ]),
-  ).toBe('2 healthy, 1 degraded, 1 waiting for you, 1 failed, 1 out of reach, 1 not connected')
-  expect(glanceSummary([])).toBe('')
+  ).toBe('2 healthy, 1 degraded, 1 waiting for you, 1 failed, 1 unreachable, 1 not connected')
+  expect(formatStatusCounts([])).toBe('')
 })

@@ -1,4 +1,4 @@
-// Reads where to log in as people write it: `root@10.0.0.1:2222`, or a whole ssh command line. Pure.
+// Parses SSH targets such as `root@10.0.0.1:2222`, or an entire ssh command line.
 import { z } from 'zod'
 import { shellWords } from '../text/shellWords.ts'
 
@@ -6,21 +6,23 @@ export const hostName = z
   .string()
   .trim()
   .min(1, 'Enter a host name or an address.')
-  .max(253, 'A host name has at most 253 characters.')
-  .regex(/^[A-Za-z0-9._:%[\]-]+$/, 'A host name holds letters, digits, dots and hyphens only; no path.')
+  .max(253, 'A host name can have at most 253 characters.')
+  .regex(
+    /^[A-Za-z0-9._:%[\]-]+$/,
+    'Use only letters, digits, dots and hyphens in the host name. Do not include a path.',
+  )
 export const portNumber = z
   .number('Enter a port number.')
-  .int('A port is a whole number.')
-  .min(1, 'A port is between 1 and 65535.')
-  .max(65535, 'A port is between 1 and 65535.')
-export const login = z
+  .int('The port must be a whole number.')
+  .min(1, 'The port must be between 1 and 65535.')
+  .max(65535, 'The port must be between 1 and 65535.')
+export const sshUser = z
   .string()
   .trim()
-  .min(1, 'Enter the login.')
-  .max(64, 'A login has at most 64 characters.')
-  .regex(/^[^\s@:/\\]+$/, 'A login has no spaces, @, : or slashes.')
+  .min(1, 'Enter a user name.')
+  .max(64, 'A user name can have at most 64 characters.')
+  .regex(/^[^\s@:/\\]+$/, 'A user name cannot contain spaces, @, : or slashes.')
 
-/** One machine as written. */
 export interface ParsedHop {
   readonly host: string
   readonly user: string | null
@@ -31,35 +33,35 @@ export interface ParsedAddress extends ParsedHop {
   readonly jump: readonly ParsedHop[]
 }
 
-/** Options of ssh that take an argument; those that matter here are read, the others skipped with theirs. */
-const withArgument = 'BbcDEeFIiJLlmOopQRSWw'
+/** The ssh options that take an argument. Irrelevant options are skipped along with their argument. */
+const optionsWithArgument = 'BbcDEeFIiJLlmOopQRSWw'
 
-/** Of a whole field: a machine, or `ssh …`. Answers the reason where it is neither. */
-export function parseAddress(written: string): ParsedAddress | string {
-  const text = written.trim()
+/** Parses a target or an `ssh …` command. Returns an error message if the input is neither. */
+export function parseAddress(input: string): ParsedAddress | string {
+  const text = input.trim()
   if (/^ssh\s/.test(text)) {
-    const read = shellWords(text)
-    return 'problem' in read ? read.problem : sshCommand(read.words.slice(1))
+    const parsed = shellWords(text)
+    return 'problem' in parsed ? parsed.problem : parseSshCommand(parsed.words.slice(1))
   }
   const target = parseTarget(text)
   return typeof target === 'string' ? target : { ...target, keyPath: null, jump: [] }
 }
 
-/** `user@host:port`, `ssh://user@host:port`, an IPv6 address bare or in brackets. Answers the reason where it is none. */
-export function parseTarget(written: string): ParsedHop | string {
-  const text = written.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
+/** Parses `[ssh://]user@host:port`, with or without brackets around IPv6. Returns an error message if invalid. */
+export function parseTarget(input: string): ParsedHop | string {
+  const text = input.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
   const at = text.lastIndexOf('@')
   const user = at < 0 ? null : text.slice(0, at)
   const rest = text.slice(at + 1)
   if (user !== null) {
-    const problem = problemOf(login, user)
+    const problem = validate(sshUser, user)
     if (problem !== null) return problem
   }
   // More than one colon and no brackets: an IPv6 address without a port.
   const split = /^\[([^\]]*:[^\]]*)\](?::(.*))?$/.exec(rest) ??
     /^([^:]*)(?::([^:]*))?$/.exec(rest) ?? [rest, rest]
   const host = split[1] ?? ''
-  const hostProblem = problemOf(hostName, host)
+  const hostProblem = validate(hostName, host)
   if (hostProblem !== null) return hostProblem
   const port = split[2] === undefined ? null : parsePort(split[2])
   if (typeof port === 'string') return port
@@ -67,10 +69,10 @@ export function parseTarget(written: string): ParsedHop | string {
 }
 
 /**
- * As ssh reads them: options may stand before and after the machine, the first of a kind counts, and the next plain word
- * begins a command.
+ * Follows ssh's rules: options can come before or after the host, the first value of an option wins, and the
+ * next positional argument starts the remote command.
  */
-function sshCommand(words: readonly string[]): ParsedAddress | string {
+function parseSshCommand(words: readonly string[]): ParsedAddress | string {
   let host: string | null = null
   let user: string | null = null
   let port: number | null = null
@@ -80,11 +82,11 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
     switch (option.toLowerCase()) {
       case 'user':
         user ??= value
-        return problemOf(login, value)
+        return validate(sshUser, value)
       case 'port': {
-        const read = parsePort(value)
-        if (typeof read === 'string') return read
-        port ??= read
+        const parsed = parsePort(value)
+        if (typeof parsed === 'string') return parsed
+        port ??= parsed
         return null
       }
       case 'identityfile':
@@ -92,15 +94,20 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
         return null
       case 'proxyjump': {
         const hops = value.toLowerCase() === 'none' ? [] : value.split(',').map(parseTarget)
-        const wrong = hops.find((each) => typeof each === 'string')
+        const error = hops.find((each) => typeof each === 'string')
         jump ??= hops.filter((each) => typeof each !== 'string')
-        return wrong === undefined ? null : `The jump host cannot be read: ${wrong}`
+        return error === undefined ? null : `Invalid jump host: ${error}`
       }
       default:
         return null
     }
   }
-  const named: Readonly<Record<string, string>> = { l: 'user', p: 'port', i: 'identityfile', J: 'proxyjump' }
+  const optionNames: Readonly<Record<string, string>> = {
+    l: 'user',
+    p: 'port',
+    i: 'identityfile',
+    J: 'proxyjump',
+  }
   for (let at = 0; at < words.length; at += 1) {
     const word = words[at] ?? ''
     if (!word.startsWith('-')) {
@@ -115,28 +122,28 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
     const letter = word
       .slice(1)
       .split('')
-      .find((each) => withArgument.includes(each))
+      .find((each) => optionsWithArgument.includes(each))
     if (letter === undefined) continue
-    const glued = word.slice(word.indexOf(letter) + 1)
-    if (glued === '') at += 1
-    const value = glued === '' ? words[at] : glued
-    if (value === undefined) return `-${letter} has no value.`
+    const inlineValue = word.slice(word.indexOf(letter) + 1)
+    if (inlineValue === '') at += 1
+    const value = inlineValue === '' ? words[at] : inlineValue
+    if (value === undefined) return `-${letter} requires a value.`
     const [option = '', setting = ''] =
-      letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [named[letter] ?? '', value]
+      letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [optionNames[letter] ?? '', value]
     const problem = set(option, setting)
     if (problem !== null) return problem
   }
-  if (host === null) return 'This ssh command names no machine.'
+  if (host === null) return 'This ssh command does not specify a host.'
   return { host, user, port, keyPath, jump: jump ?? [] }
 }
 
 function parsePort(text: string): number | string {
-  const problem = problemOf(portNumber, /^\d+$/.test(text) ? Number(text) : Number.NaN)
+  const problem = validate(portNumber, /^\d+$/.test(text) ? Number(text) : Number.NaN)
   return problem ?? Number(text)
 }
 
-function problemOf(
-  shape: {
+function validate(
+  schema: {
     safeParse(value: unknown): {
       success: boolean
       error?: { issues: readonly { message: string }[] } | undefined
@@ -144,32 +151,32 @@ function problemOf(
   },
   value: unknown,
 ): string | null {
-  const parsed = shape.safeParse(value)
-  return parsed.success ? null : (parsed.error?.issues[0]?.message ?? 'This cannot be read.')
+  const parsed = schema.safeParse(value)
+  return parsed.success ? null : (parsed.error?.issues[0]?.message ?? 'This value is not valid.')
 }
 
 /**
- * An endpoint, or one hop of it, as somebody gave it: where `host` holds more than the host, the rest goes to its own fields.
- * What cannot be read, or contradicts another field, stays for the schema to refuse.
+ * Moves a user, port or key path entered in `host` to its own field, for an endpoint and its jump hosts. Input
+ * that is invalid or conflicts with another field is left for the schema to reject.
  */
-export function splitAddresses(given: unknown): unknown {
-  if (!isRecord(given)) return given
-  const { host, user, port, auth, jump } = given
+export function splitAddresses(input: unknown): unknown {
+  if (!isRecord(input)) return input
+  const { host, user, port, auth, jump } = input
   const hops = Array.isArray(jump) ? { jump: jump.map(splitAddresses) } : {}
-  if (typeof host !== 'string' || !/[@:\s]/.test(host.trim())) return { ...given, ...hops }
-  const read = parseAddress(host)
-  const isFree = (field: unknown, value: unknown): boolean =>
+  if (typeof host !== 'string' || !/[@:\s]/.test(host.trim())) return { ...input, ...hops }
+  const parsed = parseAddress(host)
+  const isCompatible = (field: unknown, value: unknown): boolean =>
     value === null || field === undefined || field === value
-  if (typeof read === 'string' || !isFree(user, read.user) || !isFree(port, read.port))
-    return { ...given, ...hops }
-  if ((read.keyPath !== null && auth !== undefined) || read.jump.length > 0) return { ...given, ...hops }
+  if (typeof parsed === 'string' || !isCompatible(user, parsed.user) || !isCompatible(port, parsed.port))
+    return { ...input, ...hops }
+  if ((parsed.keyPath !== null && auth !== undefined) || parsed.jump.length > 0) return { ...input, ...hops }
   return {
-    ...given,
+    ...input,
     ...hops,
-    host: read.host,
-    ...(read.user === null ? {} : { user: read.user }),
-    ...(read.port === null ? {} : { port: read.port }),
-    ...(read.keyPath === null ? {} : { auth: { kind: 'key', path: read.keyPath } }),
+    host: parsed.host,
+    ...(parsed.user === null ? {} : { user: parsed.user }),
+    ...(parsed.port === null ? {} : { port: parsed.port }),
+    ...(parsed.keyPath === null ? {} : { auth: { kind: 'key', path: parsed.keyPath } }),
   }
 }
 

@@ -1,53 +1,53 @@
-// The asking end of a wire: calls that resolve, streams that iterate, both ended by an AbortSignal. When the wire goes,
-// everything open fails with `rpc.disconnected`; whoever asked decides whether to ask again.
+// The RPC client. Calls return promises, streams return async iterables, and both accept an AbortSignal. If the
+// transport closes, everything pending fails with `rpc.disconnected`, and the caller decides whether to retry.
 import type { Contract, Stream } from '../contract/define.ts'
 import type { Client } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { clientOver } from './dispatch.ts'
+import { buildTypedClient } from './dispatch.ts'
 import { initialCredit } from './flowControl.ts'
 import { decodeServerFrame, encodeFrame } from './frames.ts'
 import { openSubscription, type Receiver } from './subscription.ts'
-import type { Wire } from './wire.ts'
+import type { RpcTransport } from './transport.ts'
 
 /**
- * The typed client of a contract over one wire. Streams open on their first `next()` and are cancelled by `return()`
+ * Creates a typed client for a contract. A stream opens on its first `next()`, and is canceled by `return()`
  * (leaving the loop) or by the signal.
  */
-export function createClient<C extends Contract>(contract: C, wire: Wire): Client<C> {
-  const channel = openChannel(wire)
-  return clientOver(contract, {
+export function createClient<C extends Contract>(contract: C, transport: RpcTransport): Client<C> {
+  const channel = openChannel(transport)
+  return buildTypedClient(contract, {
     call: (name, _method, input, signal) => channel.call(name, input, signal),
     listen: (name, method, input, signal) => channel.listen(name, method, input, signal),
   })
 }
 
-/** The untyped asking end, for clients that change wires underneath. */
+/** An untyped client, for wrappers that swap the underlying transport. */
 export interface Channel {
   call(name: string, input: unknown, signal?: AbortSignal): Promise<unknown>
   listen(name: string, method: Stream, input: unknown, signal?: AbortSignal): AsyncIterable<unknown>
 }
 
-export function openChannel(wire: Wire): Channel {
+export function openChannel(transport: RpcTransport): Channel {
   const receivers = new Map<number, Receiver>()
   let nextId = 1
-  let gone: AppError | null = null
+  let closeError: AppError | null = null
 
-  wire.onMessage((text) => {
+  transport.onMessage((text) => {
     const frame = decodeServerFrame(text)
-    if (frame === null) return wire.close('a malformed frame')
+    if (frame === null) return transport.close('a malformed frame')
     receivers.get(frame.id)?.receive(frame)
   })
-  wire.onClose((reason) => {
-    gone = new AppError('rpc.disconnected', `The link to the program is gone: ${reason}.`)
+  transport.onClose((reason) => {
+    closeError = new AppError('rpc.disconnected', `Lost the connection to Swarmdeck: ${reason}.`)
     const waiting = [...receivers.values()]
     receivers.clear()
-    for (const each of waiting) each.fail(gone)
+    for (const each of waiting) each.fail(closeError)
   })
 
   const call: Channel['call'] = (name, input, signal) =>
     new Promise((resolve, reject) => {
-      if (gone !== null) return reject(gone)
-      if (signal?.aborted === true) return reject(cancelled())
+      if (closeError !== null) return reject(closeError)
+      if (signal?.aborted === true) return reject(canceledError())
       const id = nextId++
       const frame = encodeFrame({ kind: 'call', id, method: name, input })
       const settle = (): void => {
@@ -56,8 +56,8 @@ export function openChannel(wire: Wire): Channel {
       }
       const abort = (): void => {
         settle()
-        wire.send(encodeFrame({ kind: 'cancel', id }))
-        reject(cancelled())
+        transport.send(encodeFrame({ kind: 'cancel', id }))
+        reject(canceledError())
       }
       const fail = (error: AppError): void => {
         settle()
@@ -67,30 +67,30 @@ export function openChannel(wire: Wire): Channel {
         if (frame.kind === 'error') return fail(AppError.fromData(frame.error))
         settle()
         if (frame.kind === 'result') resolve(frame.value)
-        else wire.close('a malformed frame')
+        else transport.close('a malformed frame')
       }
       receivers.set(id, { receive, fail })
       signal?.addEventListener('abort', abort, { once: true })
-      wire.send(frame)
+      transport.send(frame)
     })
 
   const listen: Channel['listen'] = (name, method, input, signal) => ({
     [Symbol.asyncIterator]: () => {
-      // Given when the stream opens, not before: the server wants ids in rising order.
+      // Assigned only when the stream opens, because the server requires increasing IDs.
       let id = 0
       return openSubscription({
         start: (receiver) => {
-          if (gone !== null) return receiver.fail(gone)
+          if (closeError !== null) return receiver.fail(closeError)
           id = nextId++
           receivers.set(id, receiver)
-          wire.send(
+          transport.send(
             encodeFrame({ kind: 'listen', id, method: name, input, credit: initialCredit[method.delivery] }),
           )
         },
-        grant: () => wire.send(encodeFrame({ kind: 'credit', id, credit: 1 })),
-        forget: () => receivers.delete(id),
-        cancel: () => wire.send(encodeFrame({ kind: 'cancel', id })),
-        malformed: () => wire.close('a malformed frame'),
+        grant: () => transport.send(encodeFrame({ kind: 'credit', id, credit: 1 })),
+        unregister: () => receivers.delete(id),
+        cancel: () => transport.send(encodeFrame({ kind: 'cancel', id })),
+        onMalformed: () => transport.close('a malformed frame'),
         signal,
       })
     },
@@ -99,4 +99,4 @@ export function openChannel(wire: Wire): Channel {
   return { call, listen }
 }
 
-const cancelled = (): AppError => new AppError('cancelled', 'It was cancelled.')
+const canceledError = (): AppError => new AppError('cancelled', 'The request was canceled.')

@@ -1,15 +1,14 @@
-// From a method's name to its handler and back: input checked before, output stripped to the contract after. The one
-// place where a call loses and regains its types, and where it is checked who may make it; every host (IPC, WebSocket, REST)
-// goes through it.
-import { admit } from '../access/access.ts'
+// Routes a method name to its handler: validates the input, checks access, and strips the output to the
+// contract. All hosts (IPC, WebSocket, REST) go through here. This is the only place where calls are untyped.
+import { assertAccess } from '../access/access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { beyondStacks } from '../access/stackParts.ts'
+import { allStacksRequiredMessage } from '../access/stackScope.ts'
 import { abortable } from './flowControl.ts'
-import { stripped, strippedInPortions } from './strip.ts'
+import { stripResponse, stripResponseInBatches } from './stripResponse.ts'
 
-/** A handler whose types are those of its method's schemas, checked at run time around it. */
+/** Its input and output are validated at run time against the method's schemas. */
 type UntypedHandler = (input: unknown, context: HandlerContext) => unknown
 
 export interface FoundMethod {
@@ -25,15 +24,15 @@ export function findMethod<C extends Contract>(
   name: string,
 ): FoundMethod {
   const [domain, verb, ...rest] = name.split('.')
-  const method = rest.length > 0 ? undefined : own(own(contract, domain), verb)
-  const handler = own(own(handlers, domain), verb)
+  const method = rest.length > 0 ? undefined : getOwnProperty(getOwnProperty(contract, domain), verb)
+  const handler = getOwnProperty(getOwnProperty(handlers, domain), verb)
   if (!isMethod(method) || !isHandler(handler)) {
     throw new AppError('rpc.unknownMethod', `There is no method ${name.slice(0, 80)}.`)
   }
   return { name, method, handler }
 }
 
-function own(record: unknown, key: string | undefined): unknown {
+function getOwnProperty(record: unknown, key: string | undefined): unknown {
   if (typeof record !== 'object' || record === null || key === undefined) return undefined
   return Object.getOwnPropertyDescriptor(record, key)?.value
 }
@@ -44,93 +43,103 @@ const isHandler = (value: unknown): value is UntypedHandler => typeof value === 
 const isSource = (value: unknown): value is AsyncIterable<unknown> =>
   typeof value === 'object' && value !== null && Symbol.asyncIterator in value
 
-/** Runs a query or a command. Rejects with `input.invalid`, with `cancelled` as soon as the signal aborts, or as the handler does. */
+/** Runs a query or command. Rejects with `input.invalid`, the handler's error, or `cancelled` on abort. */
 export async function callMethod(
   found: FoundMethod,
   input: unknown,
   context: HandlerContext,
 ): Promise<unknown> {
   if (found.method.kind === 'stream') {
-    throw new AppError('rpc.unknownMethod', `${found.name} is a stream; listen to it.`)
+    throw new AppError('rpc.unknownMethod', `${found.name} is a stream. Use listen instead of call.`)
   }
   const parsed = parseInput(found.method, input, context)
-  const checking = checkStacks(found.method, parsed, context)
-  if (checking !== null) await abortable(checking, context.signal)
-  const answer = await abortable(Promise.resolve(found.handler(parsed, context)), context.signal)
-  return shownTo(context, found, parsed, await strippedInPortions(found, answer, context.signal))
+  const accessCheck = checkStacks(found.method, parsed, context)
+  if (accessCheck !== null) await abortable(accessCheck, context.signal)
+  const response = await abortable(Promise.resolve(found.handler(parsed, context)), context.signal)
+  return filterForCaller(
+    context,
+    found,
+    parsed,
+    await stripResponseInBatches(found, response, context.signal),
+  )
 }
 
 export interface OpenStream {
   readonly method: Stream
   readonly source: AsyncIterable<unknown>
-  /** What may be sent of an item. */
+  /** Reduces an item to the fields that the caller may see. */
   readonly strip: (item: unknown) => unknown
 }
 
-/** Throws `input.invalid`, or as the handler does. */
+/** Throws `input.invalid` or the handler's error. */
 export function openStream(found: FoundMethod, input: unknown, context: HandlerContext): OpenStream {
   if (found.method.kind !== 'stream') {
-    throw new AppError('rpc.unknownMethod', `${found.name} is not a stream; call it.`)
+    throw new AppError('rpc.unknownMethod', `${found.name} is not a stream. Use call instead of listen.`)
   }
   const parsed = parseInput(found.method, input, context)
   const open = (): AsyncIterable<unknown> => {
     const source = found.handler(parsed, context)
-    if (!isSource(source)) throw new AppError('internal', `${found.name} did not answer with a stream.`)
+    if (!isSource(source)) throw new AppError('internal', `${found.name} did not return a stream.`)
     return source
   }
-  const checking = checkStacks(found.method, parsed, context)
+  const accessCheck = checkStacks(found.method, parsed, context)
   return {
     method: found.method,
-    source: checking === null ? open() : after(checking, open),
-    strip: (item) => shownTo(context, found, parsed, stripped(found, item)),
+    source: accessCheck === null ? open() : openAfterCheck(accessCheck, open),
+    strip: (item) => filterForCaller(context, found, parsed, stripResponse(found, item)),
   }
 }
 
-/** Opens it only once that has gone well. */
-function after(checking: Promise<void>, open: () => AsyncIterable<unknown>): AsyncIterable<unknown> {
-  // It may fail before anybody reads.
-  checking.catch(() => {})
+/** Opens the stream only after the access check has passed. */
+function openAfterCheck(
+  accessCheck: Promise<void>,
+  open: () => AsyncIterable<unknown>,
+): AsyncIterable<unknown> {
+  // Avoids an unhandled rejection if the check fails before the stream is read.
+  accessCheck.catch(() => {})
   return {
     async *[Symbol.asyncIterator]() {
-      await checking
+      await accessCheck
       yield* open()
     },
   }
 }
 
-const refusedToStacks = (): AppError =>
-  new AppError('access.denied', `${beyondStacks}.`, { hint: 'Your token is for some stacks only.' })
+const stackScopeError = (): AppError =>
+  new AppError('access.denied', `${allStacksRequiredMessage}.`, {
+    hint: 'Your token is limited to specific stacks.',
+  })
 
-/** Null where the cluster need not be asked. Errors: `access.denied`, `engine.notFound` for what is of other stacks. */
+/** Returns null if no cluster lookup is needed. Errors: `access.denied`, or `engine.notFound` for other stacks. */
 function checkStacks(
   { kind, rules }: Method,
   input: unknown,
   { caller: { access }, signal }: HandlerContext,
 ): Promise<void> | null {
   if (!access?.stacks || rules.stacks?.about === undefined) return null
-  const about = rules.stacks.about(input)
-  if (about === null) throw refusedToStacks()
-  if (about.length === 0) return null
-  const id = own(input, 'connectionId')
-  const to = kind === 'command' || rules.stacks.toChange === true ? 'change' : 'see'
-  return access.stacks.check(typeof id === 'string' ? id : null, about, to, signal)
+  const subject = rules.stacks.about(input)
+  if (subject === null) throw stackScopeError()
+  if (subject.length === 0) return null
+  const id = getOwnProperty(input, 'connectionId')
+  const mode = kind === 'command' || rules.stacks.toChange === true ? 'change' : 'see'
+  return access.stacks.check(typeof id === 'string' ? id : null, subject, mode, signal)
 }
 
-/** Errors: `input.invalid`; `access.denied`, `connection.notFound` where the caller's token does not allow it. */
+/** Errors: `input.invalid`, and `access.denied` or `connection.notFound` if the token lacks access. */
 function parseInput(
   { kind, input: schema, rules }: Method,
   input: unknown,
   { caller: { access } }: HandlerContext,
 ): unknown {
   const role = rules.role ?? (kind === 'command' ? 'operator' : 'viewer')
-  // Whoever may not call it learns nothing of its input.
-  if (access !== undefined) admit({ role, clusters: 'none' }, access)
-  if (access?.stacks && rules.stacks === undefined) throw refusedToStacks()
+  // Check the role first, so that unauthorized callers learn nothing from validation errors.
+  if (access !== undefined) assertAccess({ role, clusters: 'none' }, access)
+  if (access?.stacks && rules.stacks === undefined) throw stackScopeError()
   const parsed = schema.safeParse(input)
   if (!parsed.success) throw AppError.fromZod(parsed.error)
   if (access === undefined) return parsed.data
-  const connectionId = own(parsed.data, 'connectionId')
-  admit(
+  const connectionId = getOwnProperty(parsed.data, 'connectionId')
+  assertAccess(
     {
       ...(typeof connectionId === 'string' && { clusters: [connectionId] }),
       ...rules,
@@ -141,29 +150,28 @@ function parseInput(
   return parsed.data
 }
 
-/** What the caller may see of it. */
-function shownTo(
+function filterForCaller(
   { caller: { access } }: HandlerContext,
   { method: { rules } }: FoundMethod,
   input: unknown,
-  answer: unknown,
+  response: unknown,
 ): unknown {
-  if (access === undefined) return answer
-  const shown = rules.show === undefined ? answer : rules.show(answer, access)
-  if (access.stacks === null || rules.stacks?.show === undefined) return shown
-  return rules.stacks.show(shown, access.stacks, input)
+  if (access === undefined) return response
+  const visible = rules.show === undefined ? response : rules.show(response, access)
+  if (access.stacks === null || rules.stacks?.show === undefined) return visible
+  return rules.stacks.show(visible, access.stacks, input)
 }
 
-/** Any error as one that may be shown. What is not an AppError is a fault: its text stays out of the answer. */
-export function asAppError(error: unknown, about: string): AppError {
+/** Makes an error safe to show. Anything but an AppError is a bug, so its message is left out of the response. */
+export function asAppError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
-  return new AppError('internal', `Swarmdeck failed unexpectedly at ${about}.`, { cause: error })
+  return new AppError('internal', `Swarmdeck failed unexpectedly in ${subject}.`, { cause: error })
 }
 
-/** The typed surface of a contract over two untyped ways to ask. */
-export function clientOver<C extends Contract>(
+/** Builds a typed client from untyped `call` and `listen` functions. */
+export function buildTypedClient<C extends Contract>(
   contract: C,
-  ask: {
+  invoker: {
     readonly call: (name: string, method: Method, input: unknown, signal?: AbortSignal) => Promise<unknown>
     readonly listen: (
       name: string,
@@ -178,13 +186,13 @@ export function clientOver<C extends Contract>(
       const name = `${domain}.${verb}`
       const run = (input: unknown, options?: { readonly signal?: AbortSignal }): unknown =>
         method.kind === 'stream'
-          ? ask.listen(name, method, input, options?.signal)
-          : ask.call(name, method, input, options?.signal)
+          ? invoker.listen(name, method, input, options?.signal)
+          : invoker.call(name, method, input, options?.signal)
       return [verb, run] as const
     })
     return [domain, Object.fromEntries(verbs)] as const
   })
-  // The one cast: the object was built from the contract's own keys, which TypeScript cannot follow.
+  // The object is built from the contract's keys, which TypeScript cannot infer.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.fromEntries(domains) as Client<C>
 }

@@ -1,4 +1,4 @@
-// The whole way over an in-memory wire: calls, streams under credit, cancellation both ways, and bad frames.
+// Tests client and server over an in-memory transport: calls, flow control, cancellation and malformed frames.
 import { setImmediate as tick } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
@@ -7,14 +7,14 @@ import type { Caller, HandlerContext, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { createClient } from './client.ts'
 import { callMethod, findMethod } from './dispatch.ts'
-import { encodeFrame, maxClientFrameLength } from './frames.ts'
-import { memoryWirePair } from '../../testing/shared/memoryWire.ts'
+import { encodeFrame, MAX_CLIENT_FRAME_LENGTH } from './frames.ts'
+import { createMemoryTransportPair } from '../../testing/shared/memoryTransport.ts'
 import { serve } from './server.ts'
 
 const contract = {
   shop: {
     price: query(
-      z.object({ name: z.string().min(1, 'Name it.'), amount: z.number().default(1) }),
+      z.object({ name: z.string().min(1, 'Enter a name.'), amount: z.number().default(1) }),
       z.number(),
     ),
     owner: query(z.void(), z.object({ name: z.string() })),
@@ -30,7 +30,7 @@ type ShopHandlers = Handlers<ShopContract>['shop']
 
 const caller: Caller = { via: 'browser', user: 'ada' }
 
-const calm: ShopHandlers = {
+const defaultHandlers: ShopHandlers = {
   price: ({ amount }) => Promise.resolve(amount * 3),
   owner: () => Promise.resolve({ name: 'Ada' }),
   staff: () => Promise.resolve([]),
@@ -51,12 +51,18 @@ async function* numbers(count: number): AsyncGenerator<number> {
 }
 
 function open(handlers: Partial<ShopHandlers> = {}) {
-  const [near, far] = memoryWirePair()
-  const faults: unknown[] = []
-  const end = serve(contract, { shop: { ...calm, ...handlers } }, far, caller, {
-    onFault: (method, error) => faults.push([method, error]),
+  const [clientSide, serverSide] = createMemoryTransportPair()
+  const internalErrors: unknown[] = []
+  const end = serve(contract, { shop: { ...defaultHandlers, ...handlers } }, serverSide, caller, {
+    onInternalError: (method, error) => internalErrors.push([method, error]),
   })
-  return { client: createClient(contract, near).shop, near, far, end, faults }
+  return {
+    client: createClient(contract, clientSide).shop,
+    near: clientSide,
+    far: serverSide,
+    end,
+    faults: internalErrors,
+  }
 }
 
 const failure = (promise: Promise<unknown>): Promise<AppError> =>
@@ -65,15 +71,15 @@ const failure = (promise: Promise<unknown>): Promise<AppError> =>
     (error: unknown) => (error instanceof AppError ? error : Promise.reject(new Error(String(error)))),
   )
 
-/** A value that the types forbid and that may come all the same. */
+/** Bypasses the type checker to simulate an invalid value at run time. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-const wrong = (value: unknown): never => value as never
+const invalid = (value: unknown): never => value as never
 
 async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await tick()
 }
 
-/** A source that remembers how far it was pulled and is fed by hand. */
+/** A manually fed source that counts its pulls. */
 function pushSource<T>() {
   const items: T[] = []
   let wake = (): void => {}
@@ -99,74 +105,80 @@ function pushSource<T>() {
 }
 
 describe('a call', () => {
-  it('answers with what the handler resolves to, defaults filled in', async () => {
+  it('applies input defaults and returns the handler’s result', async () => {
     const { client } = open()
     expect(await client.price({ name: 'tea' })).toBe(3)
     expect(await client.price({ name: 'tea', amount: 4 })).toBe(12)
     expect(await client.close()).toBeUndefined()
   })
 
-  it('tells the handler who calls', async () => {
+  it('passes the caller to the handler', async () => {
     const seen: Caller[] = []
     const { client } = open({ close: (_input, context) => Promise.resolve(void seen.push(context.caller)) })
     await client.close()
     expect(seen).toEqual([caller])
   })
 
-  it('refuses input that the contract refuses, naming the field, before the handler runs', async () => {
+  it('rejects invalid input with its field before the handler runs', async () => {
     const price = vi.fn()
     const { client } = open({ price })
     const error = await failure(client.price({ name: '' }))
-    expect(error).toMatchObject({ code: 'input.invalid', field: 'name', message: 'Name it.' })
+    expect(error).toMatchObject({ code: 'input.invalid', field: 'name', message: 'Enter a name.' })
     expect(price).not.toHaveBeenCalled()
   })
 
-  it('keeps back what the contract does not name', async () => {
+  it('strips fields that are not in the contract', async () => {
     const ada = { name: 'Ada', passphrase: 'hunter2' }
-    const { client, near } = open({ owner: () => Promise.resolve(ada) })
+    const { client, near: clientSide } = open({ owner: () => Promise.resolve(ada) })
     const frames: string[] = []
-    near.onMessage((frame) => frames.push(frame))
+    clientSide.onMessage((frame) => frames.push(frame))
     expect(await client.owner()).toEqual({ name: 'Ada' })
     expect(frames.join('')).not.toContain('hunter2')
   })
 
-  it('gives a long list whole and in order, each item with only what the contract names', async () => {
+  it('strips every item of a long list and preserves the order', async () => {
     const names = Array.from({ length: 4_500 }, (_, at) => ({ name: String(at) }))
     const { client } = open({ staff: () => Promise.resolve(names.map((each) => ({ ...each, pin: 1 }))) })
     expect(await client.staff()).toEqual(names)
   })
 
-  it('looks only once at a clean item of a frozen list, and strips the others each time', async () => {
+  it('validates clean items of a frozen list only once, and strips the others every time', async () => {
     const read = vi.fn(() => 'Ada')
     const ada = Object.defineProperty({ name: '' }, 'name', { get: read })
     const all = [ada, { name: 'Bob', pin: 1 }]
     Object.freeze(all)
-    const found = findMethod(contract, { shop: { ...calm, staff: () => Promise.resolve(all) } }, 'shop.staff')
-    const ask = () => callMethod(found, undefined, { caller, signal: new AbortController().signal })
-    await ask()
+    const found = findMethod(
+      contract,
+      { shop: { ...defaultHandlers, staff: () => Promise.resolve(all) } },
+      'shop.staff',
+    )
+    const request = () => callMethod(found, undefined, { caller, signal: new AbortController().signal })
+    await request()
     read.mockClear()
-    const again = await ask()
+    const again = await request()
     expect(read).not.toHaveBeenCalled()
     expect(again).toEqual([{ name: 'Ada' }, { name: 'Bob' }])
   })
 
-  it('fails as internal, without its content, when the answer is not what the contract says', async () => {
-    const { client, faults } = open({ owner: () => Promise.resolve(wrong({ nom: 'hunter2' })) })
+  it('fails as internal without leaking a response that violates the contract', async () => {
+    const { client, faults: internalErrors } = open({
+      owner: () => Promise.resolve(invalid({ nom: 'hunter2' })),
+    })
     const error = await failure(client.owner())
     expect(error.code).toBe('internal')
     expect(JSON.stringify(error.toData())).not.toContain('hunter2')
-    expect(faults).toHaveLength(1)
+    expect(internalErrors).toHaveLength(1)
   })
 
-  it('carries an AppError over whole', async () => {
+  it('preserves all fields of an AppError', async () => {
     const sent = new AppError('ssh.hostKeyUnknown', 'Never met.', { details: { fingerprint: 'SHA256:x' } })
     const { client } = open({ close: () => Promise.reject(sent) })
     expect((await failure(client.close())).toData()).toEqual(sent.toData())
   })
 
-  it('turns any other error into a plain internal one and gives the real one to the log only', async () => {
+  it('reports other errors as internal and only logs the original', async () => {
     const real = new Error('password=hunter2 at /root')
-    const { client, faults } = open({
+    const { client, faults: internalErrors } = open({
       close: () => {
         throw real
       },
@@ -174,7 +186,7 @@ describe('a call', () => {
     const error = await failure(client.close())
     expect(error.code).toBe('internal')
     expect(JSON.stringify(error.toData())).not.toContain('hunter2')
-    expect(faults).toEqual([['shop.close', real]])
+    expect(internalErrors).toEqual([['shop.close', real]])
   })
 
   it.each([
@@ -184,45 +196,45 @@ describe('a call', () => {
     'shop',
     'shop.price.x',
     '__proto__.toString',
-  ])('to %s, which is no method, fails and leaves the wire open', async (method) => {
-    const { client, near } = open()
-    const answers: string[] = []
-    near.onMessage((frame) => answers.push(frame))
-    near.send(encodeFrame({ kind: 'call', id: 1, method, input: null }))
+  ])('to the unknown method %s fails and leaves the transport open', async (method) => {
+    const { client, near: clientSide } = open()
+    const responses: string[] = []
+    clientSide.onMessage((frame) => responses.push(frame))
+    clientSide.send(encodeFrame({ kind: 'call', id: 1, method, input: null }))
     await settled()
-    expect(JSON.parse(answers[0]!)).toMatchObject({ kind: 'error', error: { code: 'rpc.unknownMethod' } })
-    near.send(encodeFrame({ kind: 'call', id: 5, method: 'shop.owner', input: undefined }))
+    expect(JSON.parse(responses[0]!)).toMatchObject({ kind: 'error', error: { code: 'rpc.unknownMethod' } })
+    clientSide.send(encodeFrame({ kind: 'call', id: 5, method: 'shop.owner', input: undefined }))
     await settled()
-    expect(JSON.parse(answers[1]!)).toMatchObject({ kind: 'result', id: 5 })
+    expect(JSON.parse(responses[1]!)).toMatchObject({ kind: 'result', id: 5 })
     expect(client).toBeDefined()
   })
 
   it('refuses to call a stream and to listen to a query', async () => {
-    const { near } = open()
-    const answers: { id: number }[] = []
-    near.onMessage((frame) => answers.push(JSON.parse(frame)))
-    near.send(encodeFrame({ kind: 'call', id: 1, method: 'shop.receipts', input: undefined }))
-    near.send(encodeFrame({ kind: 'listen', id: 2, method: 'shop.owner', input: undefined, credit: 1 }))
+    const { near: clientSide } = open()
+    const responses: { id: number }[] = []
+    clientSide.onMessage((frame) => responses.push(JSON.parse(frame)))
+    clientSide.send(encodeFrame({ kind: 'call', id: 1, method: 'shop.receipts', input: undefined }))
+    clientSide.send(encodeFrame({ kind: 'listen', id: 2, method: 'shop.owner', input: undefined, credit: 1 }))
     await settled()
-    answers.sort((a, b) => a.id - b.id)
-    expect(answers).toMatchObject([
+    responses.sort((a, b) => a.id - b.id)
+    expect(responses).toMatchObject([
       { id: 1, error: { code: 'rpc.unknownMethod' } },
       { id: 2, error: { code: 'rpc.unknownMethod' } },
     ])
   })
 })
 
-describe('cancelling', () => {
+describe('cancellation', () => {
   const hanging = (seen: HandlerContext[]) => (_input: void, context: HandlerContext) => {
     seen.push(context)
     return new Promise<void>(() => {})
   }
 
-  it('a call rejects at once and aborts the signal of the handler', async () => {
+  it('rejects a call immediately and aborts the handler’s signal', async () => {
     const seen: HandlerContext[] = []
-    const { client, near } = open({ close: hanging(seen) })
-    const answers: string[] = []
-    near.onMessage((frame) => answers.push(frame))
+    const { client, near: clientSide } = open({ close: hanging(seen) })
+    const responses: string[] = []
+    clientSide.onMessage((frame) => responses.push(frame))
     const abort = new AbortController()
     const asked = client.close(undefined, { signal: abort.signal })
     await settled()
@@ -231,10 +243,10 @@ describe('cancelling', () => {
     expect((await failure(asked)).code).toBe('cancelled')
     await settled()
     expect(seen[0]?.signal.aborted).toBe(true)
-    expect(answers).toEqual([])
+    expect(responses).toEqual([])
   })
 
-  it('a call that was never sent does not reach the handler', async () => {
+  it('does not send a call that is already aborted', async () => {
     const seen: HandlerContext[] = []
     const { client } = open({ close: hanging(seen) })
     expect((await failure(client.close(undefined, { signal: AbortSignal.abort() }))).code).toBe('cancelled')
@@ -242,7 +254,7 @@ describe('cancelling', () => {
     expect(seen).toEqual([])
   })
 
-  it('leaving a loop returns the source and aborts its signal', async () => {
+  it('leaving a loop closes the source and aborts its signal', async () => {
     const source = pushSource<number>()
     const seen: HandlerContext[] = []
     const { client } = open({
@@ -261,7 +273,7 @@ describe('cancelling', () => {
     expect(seen[0]?.signal.aborted).toBe(true)
   })
 
-  it('a signal ends a loop that waits, with cancelled', async () => {
+  it('aborting rejects a pending next()', async () => {
     const source = pushSource<number>()
     const { client } = open({ receipts: () => source })
     const abort = new AbortController()
@@ -273,7 +285,7 @@ describe('cancelling', () => {
     expect(source.returned).toBe(true)
   })
 
-  it('return() ends an iterator whose next() still waits', async () => {
+  it('return() ends an iterator with a pending next()', async () => {
     const source = pushSource<number>()
     const { client } = open({ receipts: () => source })
     const iterator = client.receipts()[Symbol.asyncIterator]()
@@ -285,14 +297,14 @@ describe('cancelling', () => {
     expect(source.returned).toBe(true)
   })
 
-  it('a wire that goes aborts all handlers, and fails all callers with rpc.disconnected', async () => {
+  it('closing the transport aborts all handlers and fails all callers with rpc.disconnected', async () => {
     const seen: HandlerContext[] = []
     const source = pushSource<number>()
-    const { client, near } = open({ close: hanging(seen), temperature: () => source })
+    const { client, near: clientSide } = open({ close: hanging(seen), temperature: () => source })
     const call = failure(client.close())
     const item = failure(client.temperature()[Symbol.asyncIterator]().next())
     await settled()
-    near.close('gone')
+    clientSide.close('gone')
     expect((await call).code).toBe('rpc.disconnected')
     expect((await item).code).toBe('rpc.disconnected')
     await settled()
@@ -302,7 +314,7 @@ describe('cancelling', () => {
     expect((await failure(client.receipts()[Symbol.asyncIterator]().next())).code).toBe('rpc.disconnected')
   })
 
-  it('ending the service closes the wire', async () => {
+  it('stopping the server closes the transport', async () => {
     const { client, end } = open({ close: hanging([]) })
     const call = failure(client.close())
     end()
@@ -311,11 +323,11 @@ describe('cancelling', () => {
 })
 
 describe('a lossless stream', () => {
-  it('gives every item in order, then ends', async () => {
+  it('delivers every item in order, then ends', async () => {
     const { client } = open({ receipts: () => numbers(200) })
-    const got: number[] = []
-    for await (const receipt of client.receipts()) got.push(receipt)
-    expect(got).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
+    const received: number[] = []
+    for await (const receipt of client.receipts()) received.push(receipt)
+    expect(received).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
   })
 
   it('is not pulled beyond the credit of its reader', async () => {
@@ -334,11 +346,11 @@ describe('a lossless stream', () => {
     await iterator.return?.()
   })
 
-  it('tells a failure after the items before it', async () => {
+  it('delivers earlier items before reporting a failure', async () => {
     async function* broken(): AsyncGenerator<number> {
       yield 1
       await tick()
-      throw new AppError('link.lost', 'The link broke.')
+      throw new AppError('link.lost', 'The connection was lost.')
     }
     const { client } = open({ receipts: () => broken() })
     const iterator = client.receipts()[Symbol.asyncIterator]()
@@ -348,7 +360,7 @@ describe('a lossless stream', () => {
     expect(await iterator.next()).toEqual({ done: true, value: undefined })
   })
 
-  it('opens once for each loop over it, and not before', async () => {
+  it('opens lazily, once per loop', async () => {
     const receipts = vi.fn(() => numbers(2))
     const { client } = open({ receipts })
     const stream = client.receipts()
@@ -358,7 +370,7 @@ describe('a lossless stream', () => {
     expect(receipts).toHaveBeenCalledTimes(2)
   })
 
-  it('can open in another order than its iterators were made', async () => {
+  it('allows iterators to start in any order', async () => {
     const { client } = open({ receipts: () => numbers(1) })
     const first = client.receipts()[Symbol.asyncIterator]()
     const second = client.receipts()[Symbol.asyncIterator]()
@@ -368,7 +380,7 @@ describe('a lossless stream', () => {
 })
 
 describe('a slow reader', () => {
-  it('of a coalesced stream gets what waited merged into one', async () => {
+  it('of a coalesced stream gets pending items merged into one', async () => {
     const source = Object.assign(pushSource<Record<string, number>>(), {
       merge: (older: Record<string, number>, newer: Record<string, number>) => ({ ...older, ...newer }),
     })
@@ -386,7 +398,7 @@ describe('a slow reader', () => {
     await iterator.return?.()
   })
 
-  it('of a latest stream gets the newest, and the old ones are gone', async () => {
+  it('of a latest stream skips to the newest item', async () => {
     const source = pushSource<number>()
     const { client } = open({ temperature: () => source })
     const iterator = client.temperature()[Symbol.asyncIterator]()
@@ -400,11 +412,11 @@ describe('a slow reader', () => {
     await iterator.return?.()
   })
 
-  it('still gets what waited when the source ends or fails', async () => {
+  it('still gets the pending item when the source ends or fails', async () => {
     async function* ends(): AsyncGenerator<number> {
       for (const n of [1, 2, 3]) yield n
       await tick()
-      throw new AppError('link.lost', 'The link broke.')
+      throw new AppError('link.lost', 'The connection was lost.')
     }
     const { client } = open({ temperature: () => ends() })
     const iterator = client.temperature()[Symbol.asyncIterator]()
@@ -421,7 +433,7 @@ describe('a slow reader', () => {
     expect(error.code).toBe('link.lost')
   })
 
-  it('that leaves while an item waits lets the source go', async () => {
+  it('releases the source if it stops while an item is pending', async () => {
     const source = pushSource<number>()
     const { client } = open({ temperature: () => source })
     const iterator = client.temperature()[Symbol.asyncIterator]()
@@ -436,58 +448,58 @@ describe('a slow reader', () => {
     expect(source.returned).toBe(true)
   })
 
-  it('gets no item that the contract refuses', async () => {
+  it('never gets an item that violates the contract', async () => {
     const source = pushSource<number>()
-    source.push(wrong('warm'))
-    const { client, faults } = open({ temperature: () => source })
+    source.push(invalid('warm'))
+    const { client, faults: internalErrors } = open({ temperature: () => source })
     expect((await failure(client.temperature()[Symbol.asyncIterator]().next())).code).toBe('internal')
-    expect(faults).toHaveLength(1)
+    expect(internalErrors).toHaveLength(1)
   })
 })
 
 describe('a bad frame', () => {
   it.each([
-    ['no JSON', 'hello'],
-    ['no frame', '{}'],
+    ['not JSON', 'hello'],
+    ['not a frame', '{}'],
     ['an array', '[1]'],
     ['another version', '{"v":2,"kind":"call","id":1,"method":"shop.owner"}'],
     ['an unknown kind', '{"v":1,"kind":"dispose","id":1}'],
     ['a fractional id', '{"v":1,"kind":"cancel","id":1.5}'],
-    ['credit beyond reason', '{"v":1,"kind":"credit","id":1,"credit":1e9}'],
-    ['too long a frame', `"${'x'.repeat(maxClientFrameLength)}"`],
-  ])('(%s) closes the wire, and other wires go on', async (_what, frame) => {
-    const { near, client } = open()
+    ['excessive credit', '{"v":1,"kind":"credit","id":1,"credit":1e9}'],
+    ['an oversized frame', `"${'x'.repeat(MAX_CLIENT_FRAME_LENGTH)}"`],
+  ])('(%s) closes only its own transport', async (_label, frame) => {
+    const { near: clientSide, client } = open()
     const reasons: string[] = []
-    near.onClose((reason) => reasons.push(reason))
-    near.send(frame)
+    clientSide.onClose((reason) => reasons.push(reason))
+    clientSide.send(frame)
     await settled()
     expect(reasons).toEqual(['a malformed frame'])
     expect((await failure(client.owner())).code).toBe('rpc.disconnected')
     expect(await open().client.owner()).toEqual({ name: 'Ada' })
   })
 
-  it('from the program closes the wire too', async () => {
-    const { far, client } = open({ close: () => new Promise(() => {}) })
+  it('from the server also closes the transport', async () => {
+    const { far: serverSide, client } = open({ close: () => new Promise(() => {}) })
     const call = failure(client.close())
-    far.send('nonsense')
+    serverSide.send('nonsense')
     expect((await call).code).toBe('rpc.disconnected')
   })
 
-  it('that reuses an id closes the wire', async () => {
-    const { near } = open()
+  it('that reuses an ID closes the transport', async () => {
+    const { near: clientSide } = open()
     const reasons: string[] = []
-    near.onClose((reason) => reasons.push(reason))
+    clientSide.onClose((reason) => reasons.push(reason))
     const frame = encodeFrame({ kind: 'call', id: 3, method: 'shop.owner', input: undefined })
-    near.send(frame)
-    near.send(frame)
+    clientSide.send(frame)
+    clientSide.send(frame)
     await settled()
-    expect(reasons).toEqual(['an id used twice'])
+    expect(reasons).toEqual(['a duplicate request ID'])
   })
 
-  it('for an id that is not open any more is no mistake', async () => {
-    const { near, client } = open()
-    near.send(encodeFrame({ kind: 'cancel', id: 77 }))
-    near.send(encodeFrame({ kind: 'credit', id: 77, credit: 1 }))
+  it('for an ID that is no longer open is ignored', async () => {
+    const { near: clientSide, client } = open()
+    clientSide.send(encodeFrame({ kind: 'cancel', id: 77 }))
+    clientSide.send(encodeFrame({ kind: 'credit', id: 77, credit: 1 }))
     expect(await client.owner()).toEqual({ name: 'Ada' })
   })
 })

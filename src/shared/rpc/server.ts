@@ -1,16 +1,15 @@
-// Answers one wire's calls with the handlers. Owns what is open on that wire: a cancelled call, or a wire that is
-// gone, aborts the handlers' signals.
+// Serves the calls on one transport. Canceling a call or closing the transport aborts the handlers' signals.
 import type { Contract } from '../contract/define.ts'
 import type { Caller, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { asAppError, callMethod, findMethod, openStream } from './dispatch.ts'
 import { Credit, deliver } from './flowControl.ts'
 import { decodeClientFrame, encodeFrame, type ClientFrame } from './frames.ts'
-import type { Wire } from './wire.ts'
+import type { RpcTransport } from './transport.ts'
 
 export interface ServeOptions {
-  /** Told every `internal` error with its cause, which the caller never sees. */
-  readonly onFault?: (method: string, error: unknown) => void
+  /** Called with the cause of every `internal` error, which the caller never sees. */
+  readonly onInternalError?: (method: string, error: unknown) => void
 }
 
 interface OpenCall {
@@ -18,23 +17,23 @@ interface OpenCall {
   readonly credit: Credit | null
 }
 
-type Opening = Extract<ClientFrame, { kind: 'call' | 'listen' }>
+type RequestFrame = Extract<ClientFrame, { kind: 'call' | 'listen' }>
 
 /**
- * Serves until the wire closes or the returned function is called (which closes the wire). A frame that is malformed,
- * too long, of another version, or reuses an id closes the wire.
+ * Serves until the transport closes. The returned function closes it, and so does a frame that is malformed, too
+ * long, from another version, or reuses an ID.
  */
 export function serve<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,
-  wire: Wire,
+  transport: RpcTransport,
   caller: Caller,
   options: ServeOptions = {},
 ): () => void {
   const open = new Map<number, OpenCall>()
   let highestId = 0
 
-  const answer = async (frame: Opening, call: OpenCall): Promise<void> => {
+  const respond = async (frame: RequestFrame, call: OpenCall): Promise<void> => {
     const { id } = frame
     const { signal } = call.abort
     try {
@@ -42,18 +41,19 @@ export function serve<C extends Contract>(
       const context = { signal, caller }
       if (frame.kind === 'call') {
         const value = await callMethod(found, frame.input, context)
-        if (!signal.aborted) wire.send(encodeFrame({ kind: 'result', id, value }))
+        if (!signal.aborted) transport.send(encodeFrame({ kind: 'result', id, value }))
       } else {
         const { method, source, strip } = openStream(found, frame.input, context)
-        const send = (item: unknown): void => wire.send(encodeFrame({ kind: 'item', id, value: strip(item) }))
+        const send = (item: unknown): void =>
+          transport.send(encodeFrame({ kind: 'item', id, value: strip(item) }))
         await deliver(source, method.delivery, call.credit ?? new Credit(0), send, signal)
-        wire.send(encodeFrame({ kind: 'end', id }))
+        transport.send(encodeFrame({ kind: 'end', id }))
       }
     } catch (error) {
       if (signal.aborted) return
-      const shown = asAppError(error, frame.method)
-      if (shown.code === 'internal') options.onFault?.(frame.method, shown.cause ?? shown)
-      wire.send(encodeFrame({ kind: 'error', id, error: shown.toData() }))
+      const appError = asAppError(error, frame.method)
+      if (appError.code === 'internal') options.onInternalError?.(frame.method, appError.cause ?? appError)
+      transport.send(encodeFrame({ kind: 'error', id, error: appError.toData() }))
     } finally {
       open.delete(id)
     }
@@ -61,35 +61,35 @@ export function serve<C extends Contract>(
 
   const receive = (text: string): void => {
     const frame = decodeClientFrame(text)
-    if (frame === null) return wire.close('a malformed frame')
+    if (frame === null) return transport.close('a malformed frame')
     switch (frame.kind) {
       case 'call':
       case 'listen': {
-        if (frame.id <= highestId) return wire.close('an id used twice')
+        if (frame.id <= highestId) return transport.close('a duplicate request ID')
         highestId = frame.id
         const credit = frame.kind === 'listen' ? new Credit(frame.credit) : null
         const call = { abort: new AbortController(), credit }
         open.set(frame.id, call)
-        void answer(frame, call)
+        void respond(frame, call)
         return
       }
-      // Both may cross an answer on its way: an id that is not open any more is no mistake.
+      // These frames can race with the response, so an ID that is no longer open is not an error.
       case 'credit':
         open.get(frame.id)?.credit?.grant(frame.credit)
         return
       case 'cancel':
-        open.get(frame.id)?.abort.abort(new AppError('cancelled', 'The caller cancelled.'))
+        open.get(frame.id)?.abort.abort(new AppError('cancelled', 'The caller canceled the request.'))
         return
     }
   }
 
-  const stopReading = wire.onMessage(receive)
-  wire.onClose(() => {
+  const stopReading = transport.onMessage(receive)
+  transport.onClose(() => {
     stopReading()
     for (const call of open.values()) {
-      call.abort.abort(new AppError('rpc.disconnected', 'The caller is gone.'))
+      call.abort.abort(new AppError('rpc.disconnected', 'The caller disconnected.'))
     }
     open.clear()
   })
-  return () => wire.close('the program ends')
+  return () => transport.close('Swarmdeck is shutting down')
 }

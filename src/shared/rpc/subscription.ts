@@ -1,24 +1,24 @@
-// One open stream at the asking end, as an iterator. Written out rather than as a generator, because `return()` on a
-// generator that waits for an item would itself wait, and the stream would never be cancelled.
+// The client side of an open stream. This is not a generator, because `return()` on a generator that is waiting
+// for an item would block, and the stream would never be canceled.
 import { AppError } from '../errors.ts'
 import type { ServerFrame } from './frames.ts'
 
-/** What a channel does with the frames of one id, and with the end of the wire. */
+/** Handles the frames for one request ID. `fail` is called if the transport closes. */
 export interface Receiver {
   receive(frame: ServerFrame): void
   fail(error: AppError): void
 }
 
-export interface SubscriptionLine {
-  /** Opens the stream at the other end; called with the first `next()`. */
+export interface SubscriptionChannel {
+  /** Opens the stream on the server. Called on the first `next()`. */
   start(receiver: Receiver): void
-  /** One item was taken: allow one more. */
+  /** Grants one more credit after an item is consumed. */
   grant(): void
-  /** No frame of this stream is wanted any more. */
-  forget(): void
-  /** Tells the other end so. */
+  /** Stops receiving this stream's frames. */
+  unregister(): void
+  /** Cancels the stream on the server. */
   cancel(): void
-  malformed(): void
+  onMalformed(): void
   readonly signal: AbortSignal | undefined
 }
 
@@ -27,8 +27,8 @@ interface Pull {
   readonly reject: (error: AppError) => void
 }
 
-/** The iterator. Items that arrived before a failure are given out before it; after an abort they are dropped. */
-export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown> {
+/** Buffered items are delivered before a failure, but are dropped on abort. */
+export function openSubscription(channel: SubscriptionChannel): AsyncIterator<unknown> {
   const items: unknown[] = []
   const pulls: Pull[] = []
   let started = false
@@ -37,23 +37,23 @@ export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown>
   const finish = (error: AppError | null): void => {
     if (end !== null) return
     end = { error }
-    line.forget()
-    line.signal?.removeEventListener('abort', abort)
+    channel.unregister()
+    channel.signal?.removeEventListener('abort', abort)
     settle()
   }
   const stop = (error: AppError | null): void => {
-    if (end === null && started) line.cancel()
+    if (end === null && started) channel.cancel()
     items.length = 0
     finish(error)
   }
-  const abort = (): void => stop(new AppError('cancelled', 'It was cancelled.'))
+  const abort = (): void => stop(new AppError('cancelled', 'The request was canceled.'))
 
-  /** Gives out what there is to whoever waits. A failure is told once; then the iterator is done. */
+  /** Resolves pending `next()` calls. A failure is reported once, and then the iterator is done. */
   const settle = (): void => {
     while (pulls.length > 0 && (items.length > 0 || end !== null)) {
       const pull = pulls.shift()
       if (items.length > 0) {
-        if (end === null) line.grant()
+        if (end === null) channel.grant()
         pull?.resolve({ done: false, value: items.shift() })
         continue
       }
@@ -70,14 +70,14 @@ export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown>
       settle()
     } else if (frame.kind === 'end') finish(null)
     else if (frame.kind === 'error') finish(AppError.fromData(frame.error))
-    else line.malformed()
+    else channel.onMalformed()
   }
 
   const start = (): void => {
-    if (line.signal?.aborted === true) return abort()
+    if (channel.signal?.aborted === true) return abort()
     started = true
-    line.signal?.addEventListener('abort', abort, { once: true })
-    line.start({ receive, fail: finish })
+    channel.signal?.addEventListener('abort', abort, { once: true })
+    channel.start({ receive, fail: finish })
   }
 
   return {

@@ -1,12 +1,11 @@
-// `docker service create …` for a draft, flag by flag.
-import { mountFlag, publishFlag } from './flagWords.ts'
-import { at } from '../util/json.ts'
+import { mountFlag, publishFlag } from './flagValues.ts'
+import { getPath } from '../util/json.ts'
 import type { ServiceDraft } from '../model/serviceSpec.ts'
 import { settingFlags, singleFlag } from './settingFlags.ts'
 import { singleFields } from './settings.ts'
 import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
 
-/** The words of the command; each flag stands only where the draft differs from what docker does without it. */
+/** Returns the `docker service create` arguments for a draft, omitting flags that match Docker's defaults. */
 export function createCommand(draft: ServiceDraft): string[] {
   return [
     'docker',
@@ -25,10 +24,10 @@ export function createCommand(draft: ServiceDraft): string[] {
     ...draft.constraints.flatMap((each) => ['--constraint', each]),
     ...(draft.maxPerNode > 0 ? ['--replicas-max-per-node', String(draft.maxPerNode)] : []),
     ...(['limits', 'reservations', 'restart', 'update', 'rollback'] as const).flatMap((part) =>
-      partFlags(part, draft),
+      sectionFlags(part, draft),
     ),
     ...healthFlags(draft),
-    // What `docker service update` adds, a new service is given.
+    // `service create` uses the flags of `service update` without the `-add` suffix.
     ...(draft.settings ?? []).flatMap(settingFlags).map((word) => word.replace(/^(--[a-z-]+)-add$/, '$1')),
     ...(draft.withRegistryAuth ? ['--with-registry-auth'] : []),
     draft.image,
@@ -39,21 +38,21 @@ export function createCommand(draft: ServiceDraft): string[] {
 const labelFlags = (flag: string, labels: ServiceDraft['labels']): string[] =>
   Object.entries(labels).flatMap(([key, value]) => [flag, `${key}=${value}`])
 
-/** Of a part of the draft, named as in the settings; without what is not set. */
-const partFlags = (
+/** Flags for one section of the draft, whose fields are named like the settings. Unset values are omitted. */
+const sectionFlags = (
   part: 'limits' | 'reservations' | 'restart' | 'update' | 'rollback',
   draft: ServiceDraft,
 ): string[] =>
   singleFields.flatMap((field) => {
-    const value = field.startsWith(`${part}.`) ? at(draft, ...field.split('.')) : undefined
-    const isLeftOut = part === 'limits' || part === 'reservations' ? !value : value === undefined
-    return isLeftOut ? [] : singleFlag(field, value)
+    const value = field.startsWith(`${part}.`) ? getPath(draft, ...field.split('.')) : undefined
+    const isOmitted = part === 'limits' || part === 'reservations' ? !value : value === undefined
+    return isOmitted ? [] : singleFlag(field, value)
   })
 
 function healthFlags({ healthcheck }: ServiceDraft): string[] {
   if (healthcheck === null) return []
   if (healthcheck.kind === 'none') return ['--no-healthcheck']
-  // Zero means "as the image says", which is what docker does without the flag.
+  // Zero means to inherit from the image, which is Docker's default.
   const times = ['intervalNs', 'timeoutNs', 'startPeriodNs', 'retries'] as const
   return [
     '--health-cmd',

@@ -1,36 +1,35 @@
-// What may go from a node to free space, what stays, and why. Pure: the dialog shows by it, and main removes by it.
+// Decides what a prune removes from each node, and why. The dialog and the backend use the same plan.
 import { assertNever } from '../errors.ts'
-import type { EndedContainer, ImageNeed, ImagesReading, NodeImage, NodeSpace } from '../model/image.ts'
+import type { StoppedContainer, ImageNeed, ImageInventory, NodeImage, NodeSpace } from '../model/image.ts'
 import { shellLine } from '../text/shellQuote.ts'
 
-/** What is ticked. */
-export interface SpaceWish {
-  /** `untagged`: only those that builds have left. */
+export interface PruneOptions {
+  /** `untagged` removes only images left over from builds. */
   readonly images: 'unused' | 'untagged' | 'none'
-  /** Also images that no task was ever seen to use, or that are in no registry. */
+  /** Also removes images that no task is known to have used, or that are not in any registry. */
   readonly uncertain: boolean
   readonly buildCache: boolean
-  /** Ended containers of tasks. */
+  /** Exited task containers. */
   readonly containers: boolean
-  /** Stopped containers that are of no service. */
+  /** Stopped containers that do not belong to a service. */
   readonly stopped: boolean
   readonly networks: boolean
   readonly volumes: boolean
-  /** What was used in the last so many hours stays. */
+  /** Keeps anything used within this many hours. */
   readonly keepHours: number
 }
 export type SpaceKind = 'image' | 'container' | 'network' | 'volume' | 'buildCache'
 
 export interface SpaceItem {
   readonly kind: SpaceKind
-  /** As the engine takes it: an image’s or container’s id, a network’s id, a volume’s name. */
+  /** The ID of an image, container or network, or the name of a volume. */
   readonly id: string
   readonly name: string
   readonly bytes: number
   readonly why: string
-  /** Of an image: its names there, each of which has to go. */
+  /** An image's tags and digests on the node. All of them must be removed. */
   readonly references?: readonly string[]
-  /** How many things it stands for; 1 where left out. */
+  /** The number of objects that this item represents. Default: 1. */
   readonly count?: number
 }
 export interface SpacePlan {
@@ -38,12 +37,11 @@ export interface SpacePlan {
   readonly hostname: string
   readonly goes: readonly SpaceItem[]
   readonly stays: readonly SpaceItem[]
-  /** What goes, added up: at least so much is free afterwards. */
+  /** The total size of the removed items. At least this much space is freed. */
   readonly bytes: number
 }
 
-/** What is ticked at first. */
-export const usualSpaceWish: SpaceWish = {
+export const defaultPruneOptions: PruneOptions = {
   images: 'unused',
   uncertain: false,
   buildCache: true,
@@ -54,41 +52,41 @@ export const usualSpaceWish: SpaceWish = {
   keepHours: 1,
 }
 
-const hourMs = 3_600_000
+const HOUR_MS = 3_600_000
 
-/** A plan for each node that has answered. @param now milliseconds */
+/** Returns a plan for each node that responded. `now` is in milliseconds. */
 export function planNodes(
-  { images, spaces }: Pick<ImagesReading, 'images' | 'spaces'>,
-  wish: SpaceWish,
+  { images, spaces }: Pick<ImageInventory, 'images' | 'spaces'>,
+  options: PruneOptions,
   now: number,
 ): SpacePlan[] {
   const byNode = Map.groupBy(
     images.flatMap(({ name, on }) => on.map((each) => ({ ...each, name }))),
     ({ nodeId }) => nodeId,
   )
-  return spaces.map((space) => planSpace(space, byNode.get(space.nodeId) ?? [], wish, now))
+  return spaces.map((space) => planSpace(space, byNode.get(space.nodeId) ?? [], options, now))
 }
 
-/** @param now milliseconds @param images those of this node, by the name that people know them by */
+/** `images` are this node's images with their display names. `now` is in milliseconds. */
 export function planSpace(
   space: NodeSpace,
   images: ReadonlyArray<NodeImage & { readonly name: string }>,
-  wish: SpaceWish,
+  options: PruneOptions,
   now: number,
 ): SpacePlan {
-  const goes: SpaceItem[] = []
-  const stays: SpaceItem[] = []
-  const put = (item: Omit<SpaceItem, 'why'>, { goes: isGoing, why }: Fate): void =>
-    void (isGoing ? goes : stays).push({ ...item, why })
+  const removed: SpaceItem[] = []
+  const kept: SpaceItem[] = []
+  const put = (item: Omit<SpaceItem, 'why'>, { goes: isRemoved, why }: Decision): void =>
+    void (isRemoved ? removed : kept).push({ ...item, why })
 
-  const leaving = new Set<string>()
+  const removedIds = new Set<string>()
   for (const container of space.containers) {
-    const fate = fateOfContainer(container, wish, now)
-    if (fate.goes) leaving.add(container.id)
-    put({ kind: 'container', id: container.id, name: container.name, bytes: container.sizeBytes }, fate)
+    const decision = decideContainer(container, options, now)
+    if (decision.goes) removedIds.add(container.id)
+    put({ kind: 'container', id: container.id, name: container.name, bytes: container.sizeBytes }, decision)
   }
-  const held = new Map(
-    space.containers.flatMap((each) => (leaving.has(each.id) ? [] : [[each.id, each.name] as const])),
+  const keptContainers = new Map(
+    space.containers.flatMap((each) => (removedIds.has(each.id) ? [] : [[each.id, each.name] as const])),
   )
   for (const image of images) {
     put(
@@ -99,24 +97,24 @@ export function planSpace(
         bytes: image.ownBytes,
         references: image.references,
       },
-      fateOfImage(image, held, wish, now),
+      decideImage(image, keptContainers, options, now),
     )
   }
   for (const { id, name, createdAt } of space.networks) {
-    const isNew = isWithin(createdAt, wish.keepHours, now)
+    const isNew = isWithin(createdAt, options.keepHours, now)
     put(
       { kind: 'network', id, name, bytes: 0 },
       isNew
-        ? stay('made a moment ago')
-        : wish.networks
-          ? go('no container is attached')
-          : stay('networks are not ticked'),
+        ? keep('created recently')
+        : options.networks
+          ? remove('no container is attached')
+          : keep('networks are not selected'),
     )
   }
   for (const { name, sizeBytes } of space.volumes) {
     put(
       { kind: 'volume', id: name, name, bytes: sizeBytes ?? 0 },
-      wish.volumes ? go('what is in it is lost') : stay('volumes are not ticked'),
+      options.volumes ? remove('its data will be lost') : keep('volumes are not selected'),
     )
   }
   const { idle, recent } = space.buildCache
@@ -124,62 +122,71 @@ export function planSpace(
   if (idle.entries > 0)
     put(
       { ...cache, bytes: idle.sizeBytes, count: idle.entries },
-      wish.buildCache ? go('not used for a day') : stay('build cache is not ticked'),
+      options.buildCache ? remove('not used for a day') : keep('build cache is not selected'),
     )
   if (recent.entries > 0)
-    put({ ...cache, bytes: recent.sizeBytes, count: recent.entries }, stay('used within a day, or in use'))
+    put({ ...cache, bytes: recent.sizeBytes, count: recent.entries }, keep('used within a day, or in use'))
   const largestFirst = (a: SpaceItem, b: SpaceItem): number => b.bytes - a.bytes
   return {
     nodeId: space.nodeId,
     hostname: space.hostname,
-    goes: goes.sort(largestFirst),
-    stays: stays.sort(largestFirst),
-    bytes: goes.reduce((sum, each) => sum + each.bytes, 0),
+    goes: removed.sort(largestFirst),
+    stays: kept.sort(largestFirst),
+    bytes: removed.reduce((sum, each) => sum + each.bytes, 0),
   }
 }
 
-interface Fate {
+interface Decision {
   readonly goes: boolean
   readonly why: string
 }
-const go = (why: string): Fate => ({ goes: true, why })
-const stay = (why: string): Fate => ({ goes: false, why })
+const remove = (why: string): Decision => ({ goes: true, why })
+const keep = (why: string): Decision => ({ goes: false, why })
 
-function fateOfContainer({ service, endedAt }: EndedContainer, wish: SpaceWish, now: number): Fate {
-  if (endedAt === null) return stay('unknown when it ended')
-  if (isWithin(endedAt, wish.keepHours, now)) return stay(`ended ${ageWords(endedAt, now)} ago`)
-  if (service === null)
-    return wish.stopped ? go('log and files removed, too') : stay('stopped, of no service: may start again')
-  return wish.containers ? go('log removed, too') : stay('ended containers are not ticked')
-}
-
-/** @param held the names of ended containers that stay, by id */
-function fateOfImage(
-  image: NodeImage,
-  held: ReadonlyMap<string, string>,
-  wish: SpaceWish,
+function decideContainer(
+  { service, endedAt }: StoppedContainer,
+  options: PruneOptions,
   now: number,
-): Fate {
-  const [need] = image.needs
-  if (need !== undefined) return stay(needWords(need))
-  const holder = image.endedContainers.map((id) => held.get(id)).find((name) => name !== undefined)
-  if (holder !== undefined) return stay(`the ended container ${holder} holds it`)
-  const { lastUsedAt, createdAt, references } = image
-  if (isWithin(lastUsedAt, wish.keepHours, now)) return stay(`used ${ageWords(lastUsedAt, now)} ago`)
-  if (wish.images === 'none') return stay('images are not ticked')
-  if (references.length === 0) {
-    return isWithin(createdAt, wish.keepHours, now) ? stay('built a moment ago') : go('left by a build')
-  }
-  if (wish.images === 'untagged') return stay('it has a name')
-  if (!image.pulled) return wish.uncertain ? go('in no registry') : stay('in no registry: cannot be pulled')
-  if (lastUsedAt === null) return wish.uncertain ? go('no task was seen') : stay('unknown when it was used')
-  return go(`no task for ${ageWords(lastUsedAt, now)}`)
+): Decision {
+  if (endedAt === null) return keep('exit time unknown')
+  if (isWithin(endedAt, options.keepHours, now)) return keep(`exited ${formatAge(endedAt, now)} ago`)
+  if (service === null)
+    return options.stopped
+      ? remove('includes its logs and files')
+      : keep('standalone container; may be restarted')
+  return options.containers ? remove('includes its logs') : keep('exited containers are not selected')
 }
 
-export function needWords({ kind, name }: ImageNeed): string {
+/** @param keptContainers names, by ID, of the exited containers that are not removed */
+function decideImage(
+  image: NodeImage,
+  keptContainers: ReadonlyMap<string, string>,
+  options: PruneOptions,
+  now: number,
+): Decision {
+  const [need] = image.needs
+  if (need !== undefined) return keep(describeImageNeed(need))
+  const holder = image.endedContainers.map((id) => keptContainers.get(id)).find((name) => name !== undefined)
+  if (holder !== undefined) return keep(`used by exited container ${holder}`)
+  const { lastUsedAt, createdAt, references } = image
+  if (isWithin(lastUsedAt, options.keepHours, now)) return keep(`used ${formatAge(lastUsedAt, now)} ago`)
+  if (options.images === 'none') return keep('images are not selected')
+  if (references.length === 0) {
+    return isWithin(createdAt, options.keepHours, now)
+      ? keep('built recently')
+      : remove('left over from a build')
+  }
+  if (options.images === 'untagged') return keep('tagged image')
+  if (!image.pulled)
+    return options.uncertain ? remove('not in a registry') : keep('not in a registry; cannot be pulled')
+  if (lastUsedAt === null) return options.uncertain ? remove('no known use') : keep('last use unknown')
+  return remove(`unused for ${formatAge(lastUsedAt, now)}`)
+}
+
+export function describeImageNeed({ kind, name }: ImageNeed): string {
   switch (kind) {
     case 'running':
-      return `${name} runs it`
+      return `in use by ${name}`
     case 'starting':
       return `${name} is starting`
     case 'present':
@@ -192,30 +199,30 @@ export function needWords({ kind, name }: ImageNeed): string {
 }
 
 const isWithin = (at: string | null, hours: number, now: number): boolean =>
-  at !== null && now - Date.parse(at) < hours * hourMs
+  at !== null && now - Date.parse(at) < hours * HOUR_MS
 
-function ageWords(at: string | null, now: number): string {
+function formatAge(at: string | null, now: number): string {
   const minutes = Math.max(0, Math.floor((now - Date.parse(at ?? '')) / 60_000))
   if (minutes < 60) return `${minutes} min`
   const hours = Math.floor(minutes / 60)
   return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} d`
 }
 
-/** The docker commands that remove what a plan lets go, node by node. */
+/** The docker commands that carry out the plans, grouped by node. */
 export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
-  plans.flatMap(({ hostname, goes }) => {
-    const of = (kind: SpaceKind): SpaceItem[] => goes.filter((each) => each.kind === kind)
+  plans.flatMap(({ hostname, goes: removed }) => {
+    const ofKind = (kind: SpaceKind): SpaceItem[] => removed.filter((each) => each.kind === kind)
     const line = (words: readonly string[], names: readonly string[]): string[] =>
       names.length === 0 ? [] : [shellLine(['docker', ...words, ...names])]
     const lines = [
       ...line(
         ['container', 'rm'],
-        of('container').map(({ name }) => name),
+        ofKind('container').map(({ name }) => name),
       ),
       ...line(
         ['image', 'rm'],
-        of('image').flatMap(({ id, references = [] }) => {
-          // With its last tag an image's digest goes, too.
+        ofKind('image').flatMap(({ id, references = [] }) => {
+          // Removing an image's last tag also removes its digest.
           const tags = references.filter((each) => !each.includes('@'))
           if (tags.length > 0) return tags
           const digests = new Set(references.map((each) => each.replace(/:[^:/@]+@/, '@')))
@@ -224,13 +231,13 @@ export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
       ),
       ...line(
         ['network', 'rm'],
-        of('network').map(({ name }) => name),
+        ofKind('network').map(({ name }) => name),
       ),
       ...line(
         ['volume', 'rm'],
-        of('volume').map(({ name }) => name),
+        ofKind('volume').map(({ name }) => name),
       ),
-      ...(of('buildCache').length === 0 ? [] : ['docker builder prune -f --filter until=24h']),
+      ...(ofKind('buildCache').length === 0 ? [] : ['docker builder prune -f --filter until=24h']),
     ]
     return lines.length === 0 ? [] : [`# on ${hostname}`, ...lines]
   })

@@ -1,12 +1,12 @@
-// Which nodes a service's placement constraints allow, by the rules of swarmkit's constraint package.
+// Evaluates placement constraints the same way as SwarmKit's constraint package.
 import type { SwarmNode } from '../model/node.ts'
 
-/** Whether a node meets every constraint. One that cannot be judged from here (node.ip) counts as met. */
+/** A constraint that cannot be evaluated here (node.ip) counts as met. */
 export const meetsConstraints = (node: SwarmNode, constraints: readonly string[]): boolean =>
-  constraints.every((constraint) => constraintTest(constraint)(node))
+  constraints.every((constraint) => compileConstraint(constraint)(node))
 
 /** The ready, active nodes that meet every constraint. */
-export function fittingNodes(nodes: Iterable<SwarmNode>, constraints: readonly string[]): SwarmNode[] {
+export function eligibleNodes(nodes: Iterable<SwarmNode>, constraints: readonly string[]): SwarmNode[] {
   return [...nodes].filter(
     (node) => node.state === 'ready' && node.availability === 'active' && meetsConstraints(node, constraints),
   )
@@ -16,41 +16,43 @@ export function fittingNodes(nodes: Iterable<SwarmNode>, constraints: readonly s
 export const labelKeyOf = (constraint: string): string | null =>
   /^node\.labels\.(.+?)\s*(?:==|!=)/i.exec(constraint)?.[1] ?? null
 
-const partsOf = (constraint: string): readonly [key: string, operator: string, wanted: string] | null => {
+const parseConstraint = (
+  constraint: string,
+): readonly [key: string, operator: string, wanted: string] | null => {
   const match = /^(.+?)\s*(==|!=)\s*(.*)$/.exec(constraint.trim())
   return match === null ? null : [match[1] ?? '', match[2] ?? '', match[3] ?? '']
 }
 
-/** As people say it: `node.labels.disk==ssd` → `disk = ssd`. */
+/** Formats a constraint for display: `node.labels.disk==ssd` → `disk = ssd`. */
 export function constraintLabel(constraint: string): string {
-  const parts = partsOf(constraint)
-  if (parts === null) return constraint
-  const [key, operator, wanted] = parts
+  const parsed = parseConstraint(constraint)
+  if (parsed === null) return constraint
+  const [key, operator, expected] = parsed
   const name = key.replace(/^(?:node\.labels|engine\.labels|node\.platform|node)\./i, '')
-  return `${name} ${operator === '==' ? '=' : '≠'} ${wanted}`
+  return `${name} ${operator === '==' ? '=' : '≠'} ${expected}`
 }
 
-/** What the node has where the constraint asks; empty where nothing. */
+/** The node's value for the constraint's key, or an empty string if it has none. */
 export function constraintValue(node: SwarmNode, constraint: string): string {
-  const parts = partsOf(constraint)
-  return (parts === null ? null : valuesOf(node, parts[0]))?.[0] ?? ''
+  const parsed = parseConstraint(constraint)
+  return (parsed === null ? null : valuesOf(node, parsed[0]))?.[0] ?? ''
 }
 
-/** Whether a node meets one constraint, read once for many nodes. */
-export function constraintTest(constraint: string): (node: SwarmNode) => boolean {
-  const parts = partsOf(constraint)
-  if (parts === null) return () => true
-  const [key, operator] = parts
-  // Keys of labels are exact, values are compared without regard to case.
-  const wanted = parts[2].trim().toLowerCase()
+/** Parses a constraint once, so that it can be tested against many nodes. */
+export function compileConstraint(constraint: string): (node: SwarmNode) => boolean {
+  const parsed = parseConstraint(constraint)
+  if (parsed === null) return () => true
+  const [key, operator] = parsed
+  // Label keys are case-sensitive, but values are not.
+  const expected = parsed[2].trim().toLowerCase()
   return (node) => {
     const values = valuesOf(node, key)
     if (values === null) return true
-    return values.some((value) => value.toLowerCase() === wanted) === (operator === '==')
+    return values.some((value) => value.toLowerCase() === expected) === (operator === '==')
   }
 }
 
-/** All spellings of what the node has there; null where it cannot be known here. */
+/** The node's value for a key, with any aliases. Null if the key cannot be evaluated here. */
 function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
   const lower = key.toLowerCase()
   if (lower.startsWith('node.labels.')) return [node.labels[key.slice('node.labels.'.length)] ?? '']
@@ -65,14 +67,14 @@ function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
     case 'node.platform.os':
       return [node.os]
     case 'node.platform.arch':
-      return spellingsOf(node.architecture)
+      return architectureAliases(node.architecture)
     default:
       return null
   }
 }
 
-/** The kernel's and Go's names for the same processor both count. */
-export function spellingsOf(architecture: string): readonly string[] {
+/** Both the kernel's and Go's name for an architecture match. */
+export function architectureAliases(architecture: string): readonly string[] {
   const pairs: Readonly<Record<string, string>> = {
     x86_64: 'amd64',
     amd64: 'x86_64',

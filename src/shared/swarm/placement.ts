@@ -1,28 +1,28 @@
-// Where a task may be placed, by the filters of swarmkit's scheduler: state, resources, plugins, constraints, platform,
-// host ports, replicas a node. Pure, over what a manager tells.
+// Predicts where a task can be placed, using the filters of SwarmKit's scheduler: state, resources, plugins,
+// constraints, platform, host ports and replicas per node. It uses only data that a manager reports.
 import {
   constraintLabel,
-  constraintTest,
+  compileConstraint,
   constraintValue,
   meetsConstraints,
-  spellingsOf,
+  architectureAliases,
 } from './constraintMatch.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { PublishedPort, Service } from '../model/service.ts'
 import type { Task } from '../model/task.ts'
-import { preciseBytes } from '../text/units.ts'
+import { formatPreciseBytes } from '../text/units.ts'
 
-/** What the tasks on one node hold. */
+/** The resources reserved by the tasks on one node. */
 export interface Load {
   nanoCpus: number
   memoryBytes: number
   /** Generic resources by kind. */
   readonly generic: Map<string, number>
-  /** As in `80/tcp`. */
+  /** For example, `80/tcp`. */
   readonly hostPorts: Set<string>
-  /** Tasks by service. */
+  /** Task counts by service ID. */
   readonly tasks: Map<string, number>
-  /** All of them. */
+  /** The total number of tasks. */
   count: number
 }
 
@@ -30,33 +30,32 @@ export interface Load {
 export type Obstacle =
   'down' | 'inactive' | 'constraints' | 'platform' | 'plugin' | 'hostPort' | 'full' | 'resources'
 
-export interface Refused {
+export interface PlacementFailure {
   readonly node: SwarmNode
   readonly obstacle: Obstacle
-  /** One clause about that node, as in `node1 has 512 MiB of memory free, web reserves 2 GiB`. */
+  /** A clause such as `node1 has 512 MiB of memory free, web reserves 2 GiB`. */
   readonly why: string
 }
 
-/** What of a service decides where its tasks may run. */
+/** The service fields that affect placement. */
 export interface Placeable extends Pick<Service, 'id' | 'name' | 'constraints' | 'needs'> {
   readonly ports: readonly Published[]
 }
 type Published = Omit<PublishedPort, 'target' | 'protocol'> & { readonly protocol: string }
 
-/** Ports of a service that it takes on the very node, as in `80/tcp`. */
+/** The ports published in host mode, such as `80/tcp`. */
 export const hostPortsOf = ({ ports }: Pick<Placeable, 'ports'>): string[] =>
   ports
     .filter(({ mode, published }) => mode === 'host' && published !== null)
     .map(({ published, protocol }) => `${published}/${protocol}`)
 
-/** What all live tasks hold, by node. Those still stopping hold their part too. */
+/** Sums the reservations per node. Tasks that are still stopping count too. */
 export function loadsOf(tasks: Iterable<Task>, services: ReadonlyMap<string, Placeable>): Map<string, Load> {
   const loads = new Map<string, Load>()
   for (const task of tasks) addTask(loads, task, services)
   return loads
 }
 
-/** Puts a task onto the load of its node. */
 export function addTask(
   loads: Map<string, Load>,
   { nodeId, serviceId, phase }: Task,
@@ -67,7 +66,7 @@ export function addTask(
   if (service === undefined) return
   const load = loads.get(nodeId) ?? emptyLoad()
   loads.set(nodeId, load)
-  add(load, service)
+  addToLoad(load, service)
 }
 
 export const emptyLoad = (): Load => ({
@@ -79,19 +78,17 @@ export const emptyLoad = (): Load => ({
   count: 0,
 })
 
-/** Puts one more task of a service onto a node's load. */
-export function add(load: Load, service: Placeable): void {
-  hold(load, service, 1)
+export function addToLoad(load: Load, service: Placeable): void {
+  adjustLoad(load, service, 1)
   for (const port of hostPortsOf(service)) load.hostPorts.add(port)
 }
 
-/** Takes back what `add` put there. */
-export function release(load: Load, service: Placeable): void {
-  hold(load, service, -1)
+export function removeFromLoad(load: Load, service: Placeable): void {
+  adjustLoad(load, service, -1)
   for (const port of hostPortsOf(service)) load.hostPorts.delete(port)
 }
 
-function hold(load: Load, { id, needs }: Placeable, sign: 1 | -1): void {
+function adjustLoad(load: Load, { id, needs }: Placeable, sign: 1 | -1): void {
   load.nanoCpus += sign * needs.nanoCpus
   load.memoryBytes += sign * needs.memoryBytes
   for (const [kind, amount] of Object.entries(needs.generic))
@@ -100,18 +97,18 @@ function hold(load: Load, { id, needs }: Placeable, sign: 1 | -1): void {
   load.count += sign
 }
 
-/** One thing that the scheduler asks of a node before it gives it a task of the service. */
+/** A condition that a node must meet before the scheduler assigns it a task. */
 export interface PlacementRule {
   readonly obstacle: Obstacle
-  /** As in `disk = ssd` or `2 GiB free`. */
+  /** For example, `disk = ssd` or `2 GiB free`. */
   readonly label: string
-  /** The constraint that it stands for, as the service has it. */
+  /** The original constraint, if the rule comes from one. */
   readonly constraint?: string
-  /** What the node has instead, as in `hdd`, and the same as a clause; null where it passes. */
+  /** Returns the node's actual value (such as `hdd`) and an explanation, or null if the node passes. */
   readonly fails: (node: SwarmNode, load: Load) => { readonly has: string; readonly why: string } | null
 }
 
-/** All rules that apply to a service, in the order in which they are told. */
+/** Returns the rules that apply to a service, in display order. */
 export function placementRules(service: Placeable): readonly PlacementRule[] {
   const { constraints, needs, name } = service
   return [
@@ -131,7 +128,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
       },
     },
     ...constraints.map((constraint): PlacementRule => {
-      const isMet = constraintTest(constraint)
+      const isMet = compileConstraint(constraint)
       return {
         obstacle: 'constraints',
         label: constraintLabel(constraint),
@@ -153,7 +150,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
             label: needs.platforms.join(', '),
             fails: (node: SwarmNode) => {
               const has = `${node.os}/${node.architecture}`
-              const why = `${node.hostname} is ${has}, for which the image is not made`
+              const why = `${node.hostname} is ${has}, which the image does not support`
               return runsOn(node, needs.platforms) ? null : { has, why }
             },
           } as const,
@@ -170,7 +167,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
       obstacle: 'hostPort',
       label: `Port ${port} free`,
       fails: ({ hostname }, { hostPorts }) =>
-        hostPorts.has(port) ? { has: 'in use', why: `${hostname} has port ${port} taken` } : null,
+        hostPorts.has(port) ? { has: 'in use', why: `${hostname} has port ${port} in use` } : null,
     })),
     ...(needs.maxPerNode === 0
       ? []
@@ -179,11 +176,11 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
             obstacle: 'full',
             label: `Max ${needs.maxPerNode} per node`,
             fails: ({ hostname }: SwarmNode, { tasks }: Load) => {
-              const there = tasks.get(service.id) ?? 0
-              if (there < needs.maxPerNode) return null
+              const count = tasks.get(service.id) ?? 0
+              if (count < needs.maxPerNode) return null
               return {
-                has: `has ${there}`,
-                why: `${hostname} is at its maximum of ${there} ${there === 1 ? 'replica' : 'replicas'} of ${name}`,
+                has: `has ${count}`,
+                why: `${hostname} is at its maximum of ${count} ${count === 1 ? 'replica' : 'replicas'} of ${name}`,
               }
             },
           } as const,
@@ -193,7 +190,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
 }
 
 function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
-  /** @param free null where the node does not say how much it has */
+  /** A node that does not report its CPU or memory capacity is assumed to have enough. */
   const rule = (
     label: string,
     wanted: string,
@@ -213,17 +210,17 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
     ...(nanoCpus === 0
       ? []
       : [
-          rule(cores(nanoCpus), cores(nanoCpus), (node, load) => ({
+          rule(formatCores(nanoCpus), formatCores(nanoCpus), (node, load) => ({
             isEnough: node.nanoCpus === 0 || nanoCpus <= node.nanoCpus - load.nanoCpus,
-            text: () => cores(node.nanoCpus - load.nanoCpus),
+            text: () => formatCores(node.nanoCpus - load.nanoCpus),
           })),
         ]),
     ...(memoryBytes === 0
       ? []
       : [
-          rule(preciseBytes(memoryBytes), preciseBytes(memoryBytes), (node, load) => ({
+          rule(formatPreciseBytes(memoryBytes), formatPreciseBytes(memoryBytes), (node, load) => ({
             isEnough: node.memoryBytes === 0 || memoryBytes <= node.memoryBytes - load.memoryBytes,
-            text: () => `${preciseBytes(Math.max(0, node.memoryBytes - load.memoryBytes))} of memory`,
+            text: () => `${formatPreciseBytes(Math.max(0, node.memoryBytes - load.memoryBytes))} of memory`,
           })),
         ]),
     ...Object.entries(generic).map(([kind, wanted]) =>
@@ -237,25 +234,29 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
 
 interface Rules {
   readonly all: readonly PlacementRule[]
-  /** Those that depend on what runs on the node. */
-  readonly ofLoad: readonly PlacementRule[]
+  /** The rules that depend on the node's current tasks. */
+  readonly loadRules: readonly PlacementRule[]
 }
 const loadObstacles: ReadonlySet<Obstacle> = new Set<Obstacle>(['hostPort', 'full', 'resources'])
 
-/** A forecast holds each service against each node many times. */
-const known = new WeakMap<Placeable, Rules>()
+/** Cached because a forecast checks each service against each node many times. */
+const rulesCache = new WeakMap<Placeable, Rules>()
 function rulesOf(service: Placeable): Rules {
-  const found = known.get(service)
+  const found = rulesCache.get(service)
   if (found !== undefined) return found
   const all = placementRules(service)
-  const rules = { all, ofLoad: all.filter(({ obstacle }) => loadObstacles.has(obstacle)) }
-  known.set(service, rules)
+  const rules = { all, loadRules: all.filter(({ obstacle }) => loadObstacles.has(obstacle)) }
+  rulesCache.set(service, rules)
   return rules
 }
 const idle: Load = emptyLoad()
 
-/** Why this node cannot take one more task of the service; null where it can. */
-export function refusalOf(node: SwarmNode, service: Placeable, load: Load = idle): Refused | null {
+/** Explains why the node cannot take another task of the service, or returns null if it can. */
+export function findPlacementFailure(
+  node: SwarmNode,
+  service: Placeable,
+  load: Load = idle,
+): PlacementFailure | null {
   for (const { obstacle, fails } of rulesOf(service).all) {
     const failure = fails(node, load)
     if (failure === null) continue
@@ -266,81 +267,91 @@ export function refusalOf(node: SwarmNode, service: Placeable, load: Load = idle
   return null
 }
 
-/** Whether a node that suits the service has room for one more task of it. */
+/** Whether an otherwise eligible node has capacity for another task of the service. */
 export const hasRoom = (node: SwarmNode, service: Placeable, load: Load = idle): boolean =>
-  rulesOf(service).ofLoad.every(({ fails }) => fails(node, load) === null)
+  rulesOf(service).loadRules.every(({ fails }) => fails(node, load) === null)
 
-/** The scheduler spreads by the tasks of that service first, then by all. */
+/** The scheduler balances by the service's task count first, then by the total task count. */
 const weight = (load: Load | undefined, serviceId: string): number =>
   load === undefined ? 0 : (load.tasks.get(serviceId) ?? 0) * 1e6 + load.count
-const oneMore = 1e6 + 1
+const TASK_WEIGHT = 1e6 + 1
 
 /**
- * Gives out tasks of a service as the scheduler would. Answers how many find a place.
- * @param nodes those with room for one @param on what a node holds now @param take puts one more there
+ * Assigns a service's tasks to nodes as the scheduler would, and returns how many were placed.
+ * @param nodes the nodes with capacity for at least one task
+ * @param assign adds a task to the node's load
  */
-export function giveOut(
+export function assignTasks(
   service: Placeable,
   count: number,
   nodes: readonly SwarmNode[],
-  on: (nodeId: string) => Load | undefined,
-  take: (nodeId: string) => void,
+  getLoad: (nodeId: string) => Load | undefined,
+  assign: (nodeId: string) => void,
 ): number {
-  const isOpen = (node: SwarmNode): boolean => hasRoom(node, service, on(node.id))
-  // Nobody gains room meanwhile, so only these can take one.
-  let open = nodes.map((node) => ({ node, weight: weight(on(node.id), service.id) }))
+  const canTakeTask = (node: SwarmNode): boolean => hasRoom(node, service, getLoad(node.id))
+  // No node gains capacity during the loop, so the list only shrinks.
+  let candidates = nodes.map((node) => ({ node, weight: weight(getLoad(node.id), service.id) }))
   let placed = 0
-  while (placed < count && open.length > 0) {
-    const next = open.reduce((best, each) => (each.weight < best.weight ? each : best))
-    take(next.node.id)
-    next.weight += oneMore
+  while (placed < count && candidates.length > 0) {
+    const next = candidates.reduce((best, each) => (each.weight < best.weight ? each : best))
+    assign(next.node.id)
+    next.weight += TASK_WEIGHT
     placed += 1
-    if (!isOpen(next.node)) open = open.filter((each) => each !== next)
+    if (!canTakeTask(next.node)) candidates = candidates.filter((each) => each !== next)
   }
   return placed
 }
 
 /**
- * What keeps a new task from starting while the old ones still run, as `order: start-first` wants it: one reason for each node
- * that would do if they were gone. Null where there is room, or where no node would do anyway.
- * @param service as it will be, under the id of the one that runs
+ * Finds what blocks a `start-first` update, in which a new task starts while the old ones are still running.
+ * Returns one reason per node that would qualify without the old tasks. Returns null if some node has capacity,
+ * or if no node would qualify anyway.
+ * @param service the updated service, with the ID of the running one
  */
-export function obstaclesBeside(
+export function findStartFirstObstacles(
   service: Placeable,
   tasks: readonly Task[],
   services: ReadonlyMap<string, Placeable>,
   nodes: readonly SwarmNode[],
-): Refused[] | null {
-  const now = loadsOf(tasks, services)
-  const later = loadsOf(
+): PlacementFailure[] | null {
+  const currentLoads = loadsOf(tasks, services)
+  const loadsWithoutService = loadsOf(
     tasks.filter(({ serviceId }) => serviceId !== service.id),
     services,
   )
-  const fit = nodes.filter((node) => refusalOf(node, service, later.get(node.id)) === null)
-  const refused = fit.flatMap((node) => refusalOf(node, service, now.get(node.id)) ?? [])
-  return fit.length > 0 && refused.length === fit.length ? refused : null
+  const eligible = nodes.filter(
+    (node) => findPlacementFailure(node, service, loadsWithoutService.get(node.id)) === null,
+  )
+  const failures = eligible.flatMap(
+    (node) => findPlacementFailure(node, service, currentLoads.get(node.id)) ?? [],
+  )
+  return eligible.length > 0 && failures.length === eligible.length ? failures : null
 }
 
-function cores(nano: number): string {
+function formatCores(nano: number): string {
   const count = Math.round(Math.max(0, nano) / 1e7) / 100
   return `${count} ${count === 1 ? 'core' : 'cores'}`
 }
 
 function runsOn(node: SwarmNode, platforms: readonly string[]): boolean {
   if (platforms.length === 0) return true
-  const own = spellingsOf(node.architecture)
+  const nodeArchitectures = architectureAliases(node.architecture)
   return platforms.some((platform) => {
     const [os = '', architecture = ''] = platform.split('/')
     return (
       (os === '' || node.os === '' || os === node.os) &&
-      (architecture === '' || spellingsOf(architecture).some((each) => own.includes(each)))
+      (architecture === '' ||
+        architectureAliases(architecture).some((each) => nodeArchitectures.includes(each)))
     )
   })
 }
 
-/** Plugins are told with their tag, drivers are often written without. Older engines tell none for logs. */
+/** Docker reports plugins with a tag, which driver names often omit. Older engines do not report log plugins. */
 function hasPlugin({ plugins }: SwarmNode, { type, name }: Service['needs']['plugins'][number]): boolean {
-  const told = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
-  return told.length === 0 || told.some((each) => each.type === type && bare(each.name) === bare(name))
+  const reported = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
+  return (
+    reported.length === 0 ||
+    reported.some((each) => each.type === type && withoutLatestTag(each.name) === withoutLatestTag(name))
+  )
 }
-const bare = (name: string): string => name.replace(/:latest$/, '')
+const withoutLatestTag = (name: string): string => name.replace(/:latest$/, '')

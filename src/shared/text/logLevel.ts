@@ -1,9 +1,9 @@
-// The level a line says of itself. Read from the text only: a line that names none has none.
+// Detects a log line's level from its text alone.
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug' | 'none'
 export const logLevels: readonly LogLevel[] = ['error', 'warn', 'info', 'debug', 'none']
 
-const words: Readonly<Record<string, LogLevel>> = {
+const levelsByName: Readonly<Record<string, LogLevel>> = {
   fatal: 'error',
   panic: 'error',
   critical: 'error',
@@ -24,31 +24,28 @@ const words: Readonly<Record<string, LogLevel>> = {
   trace: 'debug',
   trc: 'debug',
 }
-const names = Object.keys(words).join('|')
+const names = Object.keys(levelsByName).join('|')
 /** `level=warn`, `"level":"error"`, `severity: INFO`. */
-const labelled = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
-/** `[error]`, `ERROR:`, `WARN `, in capitals or brackets, near the beginning, after a time stamp at the most. */
+const labeled = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
+/** An uppercase or bracketed level near the start of the line: `[error]`, `ERROR:`, `WARN `. */
 const bare = new RegExp(`(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`)
 const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
 /** `Error: no such file`, `warning: the disk is nearly full`. */
 const leading = new RegExp(`^(${names}):\\s`, 'i')
 /** pino and bunyan write numbers: 10 trace … 60 fatal. */
 const numbered = /"level":\s*(\d0)\b/
-const nearBeginning = 160
+const MAX_SCAN_LENGTH = 160
 
-/**
- * Reads the level that a log line names.
- * @param text the line without its line end
- */
+/** @param text a log line without its line ending */
 export function logLevel(text: string): LogLevel {
-  const head = text.length > nearBeginning ? text.slice(0, nearBeginning) : text
-  const named = labelled.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leading.exec(head)?.[1]
-  if (named !== undefined) return words[named.toLowerCase()] ?? 'none'
+  const head = text.length > MAX_SCAN_LENGTH ? text.slice(0, MAX_SCAN_LENGTH) : text
+  const named = labeled.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leading.exec(head)?.[1]
+  if (named !== undefined) return levelsByName[named.toLowerCase()] ?? 'none'
   const number = numbered.exec(head)?.[1]
   if (number !== undefined) return fromNumber(Number(number))
   const match = bare.exec(head)
   const word = match?.[1] ?? match?.[2]
-  if (word !== undefined) return words[word.toLowerCase()] ?? 'none'
+  if (word !== undefined) return levelsByName[word.toLowerCase()] ?? 'none'
   return 'none'
 }
 
@@ -59,7 +56,7 @@ function fromNumber(level: number): LogLevel {
   return 'debug'
 }
 
-/** A line of a stack trace that goes on from the line before it. */
+/** Whether a line continues a stack trace. */
 export function isTraceFrame(text: string): boolean {
   return /^(?:\s+at\s|\s+File "|\s*\.{3} \d+ more|Caused by: |\t\S+\(|\s{4,}\S.*:\d+(?::\d+)?\)?$|goroutine \d+ \[)/.test(
     text,

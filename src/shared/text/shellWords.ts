@@ -1,10 +1,9 @@
-// Splits a command line into words as a POSIX shell would quote them, without expanding anything.
+// Splits a command line into words using POSIX quoting rules, without expanding anything.
 
 /**
- * @param line as in `sh -c "echo hi"`
- * @param rules `asDocker`: as the docker CLI splits the commands of stack files, where a word may begin a comment with #, and a
- * backslash in double quotes always escapes
- * @returns the words, or the reason why the line is not whole
+ * With `asDocker`, follows the Docker CLI's rules for commands in stack files: a word starting with # begins a
+ * comment, and a backslash in double quotes always escapes.
+ * @returns the words, or an error message if the line is incomplete
  */
 export function shellWords(
   line: string,
@@ -13,17 +12,17 @@ export function shellWords(
   const words: string[] = []
   let word: string | null = null
   let quote: '"' | "'" | null = null
-  for (let at = 0; at < line.length; at++) {
-    const char = line.charAt(at)
+  for (let index = 0; index < line.length; index++) {
+    const char = line.charAt(index)
     if (quote === "'") {
       if (char === "'") quote = null
       else word = (word ?? '') + char
     } else if (char === '\\') {
-      const next = line.charAt(at + 1)
-      if (next === '') return { problem: 'The last backslash escapes nothing.' }
+      const next = line.charAt(index + 1)
+      if (next === '') return { problem: 'The command ends with an unescaped backslash.' }
       // Within double quotes a backslash is literal unless it escapes one of these (POSIX 2.2.3).
       word = (word ?? '') + (quote === '"' && !asDocker && !'"\\$`'.includes(next) ? `\\${next}` : next)
-      at++
+      index++
     } else if (quote === '"') {
       if (char === '"') quote = null
       else word = (word ?? '') + char
@@ -31,8 +30,8 @@ export function shellWords(
       quote = char
       word ??= ''
     } else if (asDocker && char === '#' && word === null) {
-      const end = line.indexOf('\n', at)
-      at = end === -1 ? line.length : end
+      const end = line.indexOf('\n', index)
+      index = end === -1 ? line.length : end
     } else if (/\s/.test(char)) {
       if (word !== null) words.push(word)
       word = null
@@ -40,7 +39,7 @@ export function shellWords(
       word = (word ?? '') + char
     }
   }
-  if (quote !== null) return { problem: `A ${quote} is opened and not closed.` }
+  if (quote !== null) return { problem: `The closing quote (${quote}) is missing.` }
   if (word !== null) words.push(word)
   return { words }
 }

@@ -1,5 +1,5 @@
-// What actions may use, for tests: nothing can be reached and nothing is kept but what is given.
-import { HeldPlans } from '../../main/features/stacks/heldPlans.ts'
+// Action tools for tests. By default, they connect to nothing and store nothing.
+import { PendingPlans } from '../../main/features/stacks/pendingPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
 import { stackFileTools } from '../../main/features/stacks/stackFile.ts'
 import type { AlwaysOnTools } from '../../main/features/alwaysOn/tools.ts'
@@ -22,10 +22,10 @@ const unexpected = (what: string) => (): never => {
   throw new Error(`the test did not expect ${what}`)
 }
 
-/** Tools that refuse whatever `given` does not bring. */
-export function toolsWith(given: Partial<AllTools>): AllTools {
-  const stacks: AllTools['stacks'] = given.stacks ?? {
-    plans: new HeldPlans(),
+/** Tools missing from `overrides` throw or do nothing. */
+export function toolsWith(overrides: Partial<AllTools>): AllTools {
+  const stacks: AllTools['stacks'] = overrides.stacks ?? {
+    plans: new PendingPlans(),
     revisions: {
       list: unexpected('revisions'),
       newest: unexpected('revisions'),
@@ -35,12 +35,12 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
       settle: unexpected('a revision'),
     },
     variables: {
-      keep: unexpected('variables to keep'),
-      forget: unexpected('variables to forget'),
-      kept: unexpected('kept variables'),
+      save: unexpected('variables to save'),
+      forget: unexpected('variables to delete'),
+      get: unexpected('saved variables'),
     },
-    marks: { keep: async () => {}, kept: () => ({}) },
-    images: { of: () => [] },
+    marks: { save: async () => {}, get: () => ({}) },
+    images: { list: () => [] },
     nodes: unexpected('the nodes'),
     scaledByLoad: () => new Set<string>(),
     lastLocation: () => null,
@@ -52,14 +52,14 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     stacks,
     stackFile: stackFileTools(stacks),
     findVolumes: unexpected('a volume lookup'),
-    setup: unexpected('a set-up'),
-    logins: unexpected('a registry login'),
-    keptLogin: () => null,
-    picture: unexpected('the live picture'),
-    nodeHost: unexpected('a node link'),
+    setup: unexpected('a setup'),
+    logins: unexpected('registry credentials'),
+    savedCredentials: () => null,
+    clusterState: unexpected('the cluster state'),
+    nodeHost: unexpected('a node connection'),
     connectedHost: unexpected('a shell'),
-    seesLeader: async () => null,
-    elsewhere: () => [],
+    findManagerWithLeader: async () => null,
+    otherConnections: () => [],
     network: {
       remedy: () => null,
       test: unexpected('a network test'),
@@ -67,29 +67,29 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     },
     alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
     followMove: () => [],
-    secondTasks: { note: () => {}, forget: () => {} },
-    appBook: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
+    replicaJournal: { note: () => {}, forget: () => {} },
+    appStore: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
     buildVersion,
-    buildSecrets: { keep: async () => {}, of: () => ({}) },
+    buildSecrets: { save: async () => {}, get: () => ({}) },
     saveDockerfile: unexpected('a Dockerfile to push'),
     repositories: {
       branches: unexpected('branches'),
       pullRequests: unexpected('pull requests'),
       pullRequest: unexpected('a pull request'),
-      look: unexpected('a clone'),
+      inspect: unexpected('a clone'),
     },
-    keepContext: unexpected('a build context to keep'),
+    cacheContext: unexpected('a build context to save'),
     isChanging: () => false,
-    figures: () => [],
-    unreached: () => new Set(),
+    nodeMetrics: () => [],
+    unreachableNodes: () => new Set(),
     newestImage: unexpected('the newest version of an image'),
-    imageUses: { see: () => {}, of: () => [] },
+    imageUses: { record: () => {}, list: () => [] },
     unlockKeys: {
-      keep: unexpected('a key to keep'),
-      keepBeside: unexpected('another key to keep'),
-      kept: () => null,
+      save: unexpected('a key to save'),
+      saveFallback: unexpected('another key to save'),
+      current: () => null,
       all: () => [],
-      settle: () => {},
+      clearFallbacks: () => {},
       retire: async () => {},
       forget: async () => {},
       lastSwarm: () => null,
@@ -101,25 +101,25 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
       read: unexpected('a backup'),
       remove: unexpected('a backup'),
     },
-    backupKeys: { of: () => null, keep: async () => {}, forget: () => {} },
+    backupKeys: { get: () => null, save: async () => {}, forget: () => {} },
     copies: {
-      add: unexpected('a copy to keep'),
-      read: unexpected('a copy to read'),
-      find: unexpected('a copy'),
-      list: unexpected('copies'),
+      add: unexpected('a data backup to save'),
+      read: unexpected('a data backup to read'),
+      find: unexpected('a data backup'),
+      list: unexpected('data backups'),
       listOwn: unexpected('the backups of this swarm'),
       isOwn: () => true,
       seriesOf: () => [],
       wouldDelete: unexpected('a preview of retention'),
       prune: unexpected('retention'),
       recordLoad: unexpected('the result of a restore'),
-      remove: unexpected('a copy to remove'),
+      remove: unexpected('a data backup to remove'),
     },
     imageRegistry: unexpected('a registry'),
     context: unexpected('a build context'),
     project: unexpected('a project'),
     socket: '/var/run/docker.sock',
     sharePassword: () => null,
-    ...given,
+    ...overrides,
   }
 }

@@ -1,4 +1,4 @@
-// For lab tests: a private repository over HTTP, which the lab's machines reach too.
+// For lab tests: serves a private Git repository over HTTP, at an address that the lab's nodes can reach.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,34 +9,26 @@ import { buffer } from 'node:stream/consumers'
 import { labNet } from '../lab/labMachines.ts'
 
 /** @param login `USER:TOKEN` */
-export async function gitServer(login: string) {
+export async function startGitServer(login: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
-  const git = (...words: string[]): void =>
-    void execFileSync('git', [
-      '-C',
-      folder,
-      '-c',
-      'user.name=mia',
-      '-c',
-      'user.email=mia@localhost',
-      ...words,
-    ])
+  const git = (...args: string[]): void =>
+    void execFileSync('git', ['-C', folder, '-c', 'user.name=mia', '-c', 'user.email=mia@localhost', ...args])
   git('init', '-q')
   const server = createServer((request, response) => {
     if (request.headers.authorization !== `Basic ${btoa(login)}`) {
       response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
       return
     }
-    const isFirst = request.method === 'GET'
-    const options = ['--stateless-rpc', ...(isFirst ? ['--advertise-refs'] : [])]
+    const isDiscovery = request.method === 'GET'
+    const options = ['--stateless-rpc', ...(isDiscovery ? ['--advertise-refs'] : [])]
     const env = { ...process.env, GIT_PROTOCOL: 'version=2' }
     const child = spawn('git', ['upload-pack', ...options, folder], { env })
     response.setHeader(
       'content-type',
-      `application/x-git-upload-pack-${isFirst ? 'advertisement' : 'result'}`,
+      `application/x-git-upload-pack-${isDiscovery ? 'advertisement' : 'result'}`,
     )
     request.pipe(child.stdin)
-    void buffer(child.stdout).then((answer) => response.end(answer))
+    void buffer(child.stdout).then((output) => response.end(output))
   })
   await once(server.listen(0, `${labNet}.1`), 'listening')
   const address = server.address()

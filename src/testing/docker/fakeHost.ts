@@ -1,65 +1,64 @@
-// A machine for tests: scripts are answered by a function, the engine is whatever is given.
+// A fake Host whose script results and engine are supplied by the test.
 import { AppError } from '../../shared/errors.ts'
 import type { Engine } from '../../main/core/docker/engine.ts'
 import type { Host, Shell, ShellOptions, ShellResult } from '../../main/core/hosts/host.ts'
 
-/** One script that ran there. */
-export interface Ran {
+export interface ScriptRun {
   readonly script: string
   readonly asRoot: boolean
-  /** What was fed to it, as text; empty where nothing was. */
+  /** The script's stdin as text, or an empty string. */
   readonly input: string
   readonly signal: AbortSignal
 }
 
-type Answer = Partial<ShellResult>
+type ScriptResult = Partial<ShellResult>
 
 export interface FakeHost extends Host {
-  /** Everything that ran, in order. */
-  readonly ran: readonly Ran[]
+  /** All scripts that ran, in order. */
+  readonly ran: readonly ScriptRun[]
   readonly closed: boolean
 }
 
 /**
- * @param options.run answers a script (status 0 and nothing said where it leaves that out); it may throw or wait for the
- *   signal. Without it the machine has no shell.
- * @param options.engine an engine, or the error that stands in its place; `docker.notFound` where it is left out
+ * @param options.run returns a script's result, which defaults to exit code 0 and no output. It may throw or wait
+ *   for the signal. If omitted, the host has no shell.
+ * @param options.engine an engine, or an error to throw instead. Defaults to a `docker.notFound` error.
  */
 export function fakeHost(options: {
   address?: string
-  run?: (script: string, asRoot: boolean, ran: Ran) => Answer | Promise<Answer>
+  run?: (script: string, asRoot: boolean, ran: ScriptRun) => ScriptResult | Promise<ScriptResult>
   engine?: Engine | Error | (() => Promise<Engine>)
 }): FakeHost {
-  const ran: Ran[] = []
+  const ran: ScriptRun[] = []
   let closed = false
-  const { run: answer, engine } = options
-  const run = async (script: string, given: ShellOptions): Promise<ShellResult> => {
-    given.signal.throwIfAborted()
-    const one: Ran = {
+  const { run: respond, engine } = options
+  const run = async (script: string, shellOptions: ShellOptions): Promise<ShellResult> => {
+    shellOptions.signal.throwIfAborted()
+    const call: ScriptRun = {
       script,
-      asRoot: given.asRoot ?? false,
-      input: await textOf(given.input),
-      signal: given.signal,
+      asRoot: shellOptions.asRoot ?? false,
+      input: await textOf(shellOptions.input),
+      signal: shellOptions.signal,
     }
-    ran.push(one)
-    const said = { code: 0, stdout: '', stderr: '', ...(await answer?.(script, one.asRoot, one)) }
-    given.signal.throwIfAborted()
-    if (said.stdout !== '') given.onOutput?.(said.stdout, 'stdout')
-    if (said.stderr !== '') given.onOutput?.(said.stderr, 'stderr')
-    return said
+    ran.push(call)
+    const result = { code: 0, stdout: '', stderr: '', ...(await respond?.(script, call.asRoot, call)) }
+    shellOptions.signal.throwIfAborted()
+    if (result.stdout !== '') shellOptions.onOutput?.(result.stdout, 'stdout')
+    if (result.stderr !== '') shellOptions.onOutput?.(result.stderr, 'stderr')
+    return result
   }
-  const must = async (script: string, given: ShellOptions): Promise<string> => {
-    const { code, stdout, stderr } = await run(script, given)
+  const runOrThrow = async (script: string, shellOptions: ShellOptions): Promise<string> => {
+    const { code, stdout, stderr } = await run(script, shellOptions)
     if (code === 0) return stdout
-    throw new AppError('host.commandFailed', `A command ended with status ${code}: ${stderr}`, {
+    throw new AppError('host.commandFailed', `A command exited with status ${code}: ${stderr}`, {
       details: { code, said: stderr },
     })
   }
   const shell: Shell = {
     run,
-    must,
-    bytes: async function* (script, given) {
-      yield Buffer.from(await must(script, given), 'latin1')
+    runOrThrow,
+    bytes: async function* (script, shellOptions) {
+      yield Buffer.from(await runOrThrow(script, shellOptions), 'latin1')
     },
   }
   return {
@@ -69,7 +68,7 @@ export function fakeHost(options: {
       return closed
     },
     shell: async () => {
-      if (answer) return shell
+      if (respond) return shell
       throw new AppError('host.noShell', 'This machine has no shell.')
     },
     engine: async () => {
@@ -87,7 +86,7 @@ export function fakeHost(options: {
 async function textOf(input: ShellOptions['input']): Promise<string> {
   if (input === undefined) return ''
   if (typeof input === 'string') return input
-  const pieces: Uint8Array[] = []
-  for await (const piece of input) pieces.push(piece)
-  return Buffer.concat(pieces).toString('latin1')
+  const chunks: Uint8Array[] = []
+  for await (const chunk of input) chunks.push(chunk)
+  return Buffer.concat(chunks).toString('latin1')
 }

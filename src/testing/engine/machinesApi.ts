@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { readFilters } from '../../demo/http/filters.ts'
 import { alreadyInSwarm, notManager } from '../../demo/http/swarmRoutes.ts'
-import { Refusal } from '../../demo/refusal.ts'
-import { swarmSpec } from '../../demo/swarm/swarmItself.ts'
+import { DockerApiError } from '../../demo/dockerApiError.ts'
+import { swarmSpec } from '../../demo/swarm/swarmState.ts'
 import type { FakeResponse } from './fakeEngine.ts'
 import { checkVersion } from './fakeSwarm.ts'
 import type { ShellOptions } from '../../main/core/hosts/host.ts'
@@ -16,7 +16,7 @@ export interface FakeNode {
   availability: string
   labels: Record<string, string>
   version: number
-  /** When it last changed; left out, long ago. */
+  /** If omitted, the node last changed long ago. */
   updatedAt?: string
 }
 interface SharedSwarm {
@@ -37,17 +37,17 @@ export interface FakeMachine {
   swarm: SharedSwarm | null
   /** The ID for a swarm that this engine creates through the API. Random by default. */
   newSwarmId?: string
-  /** No power: nothing there answers. */
+  /** Simulates a power loss: nothing responds. */
   dead: boolean
   /** Replaces the response to the next matching request. With `after`, the request still takes effect. */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
-  /** So many of the next attempts over the overlay from there get no answer. */
-  unheard: number
-  /** Missed the other nodes when it joined: the overlay reaches nobody from there, and nobody reaches it. */
-  lonely: boolean
-  /** Lost its part in overlay networks: it makes none. */
-  peerless: boolean
-  /** What a shell there is asked, and what it says. */
+  /** How many of the next overlay probes from this machine get no response. */
+  overlayFailures: number
+  /** The machine missed its peers when it joined, so overlay traffic fails in both directions. */
+  isolated: boolean
+  /** Simulates the Docker bug that prevents a node from creating overlay networks. */
+  lacksOverlays: boolean
+  /** Returns the output of a shell script. */
   shell: (script: string, options: ShellOptions) => Promise<string>
 }
 
@@ -77,7 +77,7 @@ const taskFilters = z.object({
 })
 const execSpec = z.object({ Cmd: z.array(z.string()) })
 
-/** Answers for the engines of all machines. */
+/** Handles the API requests of all machines. */
 export class MachinesApi {
   readonly machines = new Map<string, FakeMachine>()
   readonly #execs = new Map<string, string>()
@@ -89,9 +89,15 @@ export class MachinesApi {
   }
 
   /** @throws Refusal */
-  answer(machine: FakeMachine, method: string, path: string, query: URLSearchParams, body: unknown): unknown {
-    const [, room, id, verb] = path.split('/')
-    switch (`${method} /${room ?? ''}`) {
+  respond(
+    machine: FakeMachine,
+    method: string,
+    path: string,
+    query: URLSearchParams,
+    body: unknown,
+  ): unknown {
+    const [, resource, id, verb] = path.split('/')
+    switch (`${method} /${resource ?? ''}`) {
       case 'GET /_ping':
         return 'OK'
       case 'GET /info':
@@ -127,15 +133,15 @@ export class MachinesApi {
       case 'DELETE /nodes': {
         const node = this.#nodeOf(machine, id ?? '')
         if (node.role === 'manager')
-          throw new Refusal(400, 'node is a cluster manager and is a member of the raft cluster')
+          throw new DockerApiError(400, 'node is a cluster manager and is a member of the raft cluster')
         this.#swarm(machine).nodes.delete(node.id)
         return {}
       }
       case 'GET /networks':
         return this.#networks(machine, id, query)
       case 'POST /networks': {
-        if (machine.peerless)
-          throw new Refusal(500, 'This node is not a swarm manager. Use "docker swarm init"')
+        if (machine.lacksOverlays)
+          throw new DockerApiError(500, 'This node is not a swarm manager. Use "docker swarm init"')
         const spec = networkSpec.parse(body)
         const networkId = `net-${spec.Name}`
         this.#swarm(machine).networks.set(networkId, { id: networkId, spec })
@@ -149,7 +155,7 @@ export class MachinesApi {
       case 'POST /services': {
         const spec = serviceSpec.parse(body)
         if ([...this.#swarm(machine).services.values()].some((each) => each.spec.Name === spec.Name)) {
-          throw new Refusal(
+          throw new DockerApiError(
             409,
             `rpc error: name conflicts with an existing object: service ${spec.Name} already exists`,
           )
@@ -172,18 +178,18 @@ export class MachinesApi {
         return { Id: exec }
       }
       case 'POST /exec':
-        return this.#fetched(machine, this.#execs.get(id ?? '') ?? '')
+        return this.#simulateOverlayProbe(machine, this.#execs.get(id ?? '') ?? '')
       case 'GET /exec':
         return { Running: false, ExitCode: 0 }
       default:
     }
-    throw new Refusal(404, `${method} ${path} not found`)
+    throw new DockerApiError(404, `${method} ${path} not found`)
   }
 
   #info({ name, state, nodeId, swarm, address }: FakeMachine): unknown {
     const node = nodeId === null ? undefined : swarm?.nodes.get(nodeId)
     const managers = [...(swarm?.nodes.values() ?? [])].filter(({ role }) => role === 'manager')
-    // It tells nothing of its swarm then.
+    // A locked engine reports no swarm details.
     if (state === 'locked') {
       return {
         ID: `engine of ${name}`,
@@ -214,10 +220,10 @@ export class MachinesApi {
 
   #swarm({ swarm, nodeId, state }: FakeMachine): SharedSwarm {
     if (state === 'locked')
-      throw new Refusal(503, 'Swarm is encrypted and needs to be unlocked before it can be used.')
+      throw new DockerApiError(503, 'Swarm is encrypted and needs to be unlocked before it can be used.')
     if (swarm === null || nodeId === null) throw notManager()
     if (swarm.nodes.get(nodeId)?.role !== 'manager') {
-      throw new Refusal(
+      throw new DockerApiError(
         503,
         "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state.",
       )
@@ -225,7 +231,7 @@ export class MachinesApi {
     const managers = [...swarm.nodes.values()].filter(({ role }) => role === 'manager')
     const up = managers.filter((node) => this.#isUp(node))
     if (up.length <= managers.length / 2) {
-      throw new Refusal(500, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
+      throw new DockerApiError(500, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
     }
     return swarm
   }
@@ -246,9 +252,9 @@ export class MachinesApi {
   }
 
   #unlock(machine: FakeMachine, key: string): unknown {
-    if (machine.state !== 'locked') throw new Refusal(409, 'swarm is not locked')
+    if (machine.state !== 'locked') throw new DockerApiError(409, 'swarm is not locked')
     if (key !== machine.swarm?.unlockKey)
-      throw new Refusal(400, 'swarm could not be unlocked: invalid key provided')
+      throw new DockerApiError(400, 'swarm could not be unlocked: invalid key provided')
     machine.state = 'active'
     return {}
   }
@@ -280,13 +286,13 @@ export class MachinesApi {
     )
     if (manager?.swarm === undefined || manager.swarm === null) {
       machine.state = 'pending'
-      throw new Refusal(
+      throw new DockerApiError(
         503,
         'Timeout was reached before node joined. The attempt to join the swarm will continue in the background.',
       )
     }
     if (!JoinToken.startsWith(`SWMTKN-1-${manager.swarm.id}-`)) {
-      throw new Refusal(
+      throw new DockerApiError(
         500,
         'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster',
       )
@@ -305,9 +311,10 @@ export class MachinesApi {
   }
 
   #leave(machine: FakeMachine, force: boolean): unknown {
-    if (machine.state === 'inactive') throw new Refusal(503, 'This node is not part of a swarm')
+    if (machine.state === 'inactive') throw new DockerApiError(503, 'This node is not part of a swarm')
     const node = machine.nodeId === null ? undefined : machine.swarm?.nodes.get(machine.nodeId)
-    if (node?.role === 'manager' && !force) throw new Refusal(503, 'You are participating as a manager')
+    if (node?.role === 'manager' && !force)
+      throw new DockerApiError(503, 'You are participating as a manager')
     machine.state = 'inactive'
     machine.nodeId = null
     machine.swarm = null
@@ -316,12 +323,12 @@ export class MachinesApi {
 
   #nodeOf(machine: FakeMachine, id: string): FakeNode {
     const node = this.#swarm(machine).nodes.get(id)
-    if (node === undefined) throw new Refusal(404, `node ${id} not found`)
+    if (node === undefined) throw new DockerApiError(404, `node ${id} not found`)
     return node
   }
 
   #node(node: FakeNode): unknown {
-    // As a join leaves it that was cut before its engine had said anything of itself.
+    // The record left by a join that was interrupted before the node reported its description.
     if (node.machine === '') {
       return {
         ID: node.id,
@@ -361,19 +368,19 @@ export class MachinesApi {
     return {}
   }
 
-  /** A worker tells only what is on its own machine: here, the ingress network. */
+  /** A worker lists only its local networks, which here is just the ingress network. */
   #networks(machine: FakeMachine, id: string | undefined, query: URLSearchParams): unknown {
     const isManager = machine.swarm?.nodes.get(machine.nodeId ?? '')?.role === 'manager'
-    const made = isManager ? [...this.#swarm(machine).networks.values()] : []
-    const mesh = { Name: 'ingress', Labels: {}, Ingress: true, Peers: machine.peerless ? null : [{}] }
-    const all = [{ id: 'net-ingress', spec: mesh }, ...made].map(({ id: networkId, spec }) => ({
+    const created = isManager ? [...this.#swarm(machine).networks.values()] : []
+    const mesh = { Name: 'ingress', Labels: {}, Ingress: true, Peers: machine.lacksOverlays ? null : [{}] }
+    const all = [{ id: 'net-ingress', spec: mesh }, ...created].map(({ id: networkId, spec }) => ({
       Id: networkId,
       Driver: 'overlay',
       ...spec,
     }))
-    if (id === undefined) return all.filter(({ Labels }) => labelled(query, Labels))
+    if (id === undefined) return all.filter(({ Labels }) => matchesLabels(query, Labels))
     const found = all.find((network) => network.Id === id || network.Name === id)
-    if (found === undefined) throw new Refusal(404, `network ${id} not found`)
+    if (found === undefined) throw new DockerApiError(404, `network ${id} not found`)
     return found
   }
 
@@ -383,7 +390,7 @@ export class MachinesApi {
       (node) => node.availability === 'active' && this.#isUp(node),
     ).length
     return [...services.values()]
-      .filter(({ spec }) => labelled(query, spec.Labels))
+      .filter(({ spec }) => matchesLabels(query, spec.Labels))
       .map(({ id, spec }) => ({
         ID: id,
         Spec: spec,
@@ -394,7 +401,7 @@ export class MachinesApi {
   #tasks(machine: FakeMachine, query: URLSearchParams): unknown {
     const { nodes, services } = this.#swarm(machine)
     const filters = taskFilters.parse(JSON.parse(query.get('filters') ?? '{}'))
-    // Nothing is placed here: a node is always empty.
+    // This fake schedules nothing, so nodes are always empty.
     if (filters.node !== undefined) return []
     const wanted = filters.service?.[0] ?? ''
     const network = services.get(wanted)?.spec.TaskTemplate.Networks?.[0]?.Target ?? ''
@@ -408,18 +415,18 @@ export class MachinesApi {
       }))
   }
 
-  /** Every address that the script tries answers, once both machines are heard. */
-  #fetched(machine: FakeMachine, script: string): string {
-    const deaf = machine.lonely || machine.unheard > 0
-    machine.unheard = Math.max(0, machine.unheard - 1)
+  /** Every probed address responds, unless either machine is configured to fail. */
+  #simulateOverlayProbe(machine: FakeMachine, script: string): string {
+    const fails = machine.isolated || machine.overlayFailures > 0
+    machine.overlayFailures = Math.max(0, machine.overlayFailures - 1)
     const up = [...(machine.swarm?.nodes.values() ?? [])].filter((node) => this.#isUp(node))
-    const isLonely = (address = ''): boolean =>
-      this.machine(up[Number(address.split('.').at(-1)) - 1]?.machine ?? '').lonely
+    const isIsolated = (address = ''): boolean =>
+      this.machine(up[Number(address.split('.').at(-1)) - 1]?.machine ?? '').isolated
     return [...script.matchAll(/^try (\S+) &$/gm)]
-      .map(([, address]) => `overlay ${address} ${deaf || isLonely(address) ? 'nothing' : 'whole'}\r\n`)
+      .map(([, address]) => `overlay ${address} ${fails || isIsolated(address) ? 'nothing' : 'whole'}\r\n`)
       .join('')
   }
 }
 
-const labelled = (query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean =>
+const matchesLabels = (query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean =>
   readFilters(query.get('filters'), ['label', 'driver', 'scope', 'name']).labels('label', labels ?? {})

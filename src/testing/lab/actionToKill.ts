@@ -1,23 +1,23 @@
-// For lab tests: a program of its own that begins an action and is killed in the middle of it. Its argument is JSON: the data
-// folder, the lab as far as it is needed, the action, and which of its steps is the middle. It prints a line when it is there.
+// The child process of `killDuringStep`. It starts the action in its JSON argument, prints a line when the
+// given step is running, and waits to be killed.
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
 import { action } from '../../shared/actions/index.ts'
-import { openLabProgram } from './raftApp.ts'
+import { startLabInstance } from './raftApp.ts'
 
-const given = z
+const options = z
   .object({
     data: z.string(),
     folder: z.string(),
     address: z.string(),
     hostKey: z.string(),
     action,
-    /** Counted from 0. */
+    /** Zero-based. */
     step: z.number().int(),
   })
   .parse(JSON.parse(process.argv[2] ?? ''))
-const { data, folder, address, hostKey, action: wanted, step } = given
+const { data, folder, address, hostKey, action: wanted, step } = options
 const ssh = {
   kind: 'ssh',
   host: address,
@@ -29,9 +29,9 @@ const ssh = {
   socket: '/var/run/docker.sock',
 } satisfies ReturnType<FreshLab['ssh']>
 const lab = { folder, address: () => address, ssh: () => ssh, lab: async () => 'node1' }
-const program = await openLabProgram(lab, data)
-const connection = await program.connect('node1')
-const begun = await program.run(connection, wanted)
-await program.until(begun, ({ steps }) => steps[step]?.state === 'running')
+const swarmdeck = await startLabInstance(lab, data)
+const connection = await swarmdeck.connect('node1')
+const started = await swarmdeck.run(connection, wanted)
+await swarmdeck.until(started, ({ steps }) => steps[step]?.state === 'running')
 process.stdout.write('there\n')
 setInterval(() => {}, 1000)

@@ -1,4 +1,4 @@
-// For lab tests: the whole application on the lab's swarm, its operations awaited, and the docker CLI of each machine.
+// The complete app connected to the shared lab swarm, with helpers that wait for operations.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { endpoint as endpointSchema, type EndpointInput } from '../../shared/model/connection.ts'
@@ -15,37 +15,36 @@ export interface LabApp {
   readonly connectionId: string
   preview(input: ActionInput): Promise<ActionPreview>
   run(input: ActionInput): Promise<Operation>
-  /** As it is now. */
+  /** Returns the operation's current state. */
   get(operation: Operation): Promise<Operation>
-  /** Waits for a state of it. @param within milliseconds */
-  until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
-  /** Runs it to its end, whatever that is. */
-  ended(input: ActionInput, within?: number): Promise<Operation>
-  /** Asks it to stop; resolves once it has. */
+  until(operation: Operation, done: (now: Operation) => boolean, timeoutMs?: number): Promise<Operation>
+  /** Resolves when the operation finishes, even if it fails. */
+  runToEnd(input: ActionInput, timeoutMs?: number): Promise<Operation>
+  /** Resolves once the operation has stopped. */
   stop(operation: Operation): Promise<Operation>
-  /** Whether a text was written down anywhere: in the log, the audit log, or whatever else lies in the data folder. */
-  wroteDown(text: string): boolean
+  /** Whether the text appears in the log, the audit log or any other file in the data folder. */
+  hasRecorded(text: string): boolean
   close(): Promise<unknown>
 }
 
 /**
- * @param trusted the nodes whose host keys are known, so that links to them work; node1 is the connection's
- * @param worksInBackground whether it does what is done while nobody looks
+ * @param trusted the nodes whose host keys are trusted. The cluster connection goes to node1.
+ * @param worksInBackground whether background jobs, such as alerts and rules, run
  */
 export const labApp = (
   trusted: readonly number[] = [1, 2, 3],
   worksInBackground = false,
   deps: Partial<AppDeps> = {},
 ): Promise<LabApp> =>
-  appAt(
+  connectTestApp(
     () => sshTo(1),
     () => trusted.map((node) => ({ host: addressOfNode(node), port: 22, key: hostKeyOfNode(node) })),
     worksInBackground,
     deps,
   )
 
-/** The same for a swarm elsewhere. @param keys host keys that are known */
-export async function appAt(
+/** Like `labApp`, for any endpoint. @param keys the host keys to trust */
+export async function connectTestApp(
   endpointOf: () => EndpointInput,
   keys: () => ReadonlyArray<{ readonly host: string; readonly port: number; readonly key: string }>,
   worksInBackground = false,
@@ -65,12 +64,12 @@ export async function appAt(
     app.handlers.actions.run({ connectionId, action: actionSchema.parse(input) }, context)
   const get = (operation: Operation): Promise<Operation> =>
     app.handlers.actions.get({ operationId: operation.id }, context)
-  const until: LabApp['until'] = async (operation, done, within = 150_000) => {
-    const end = Date.now() + within
+  const until: LabApp['until'] = async (operation, done, timeoutMs = 150_000) => {
+    const deadline = Date.now() + timeoutMs
     for (;;) {
       const now = await get(operation)
       if (done(now)) return now
-      if (Date.now() > end) throw new Error(`still ${now.state}: ${now.detail}\n${told(now)}`)
+      if (Date.now() > deadline) throw new Error(`still ${now.state}: ${now.detail}\n${formatOperation(now)}`)
       await new Promise((resolve) => {
         setTimeout(resolve, 100)
       })
@@ -86,12 +85,12 @@ export async function appAt(
     run,
     get,
     until,
-    ended: async (input, within = 150_000) => until(await run(input), hasEnded, within),
+    runToEnd: async (input, timeoutMs = 150_000) => until(await run(input), hasEnded, timeoutMs),
     stop: async (operation) => {
       await app.handlers.actions.detach({ operationId: operation.id }, context)
       return until(operation, hasEnded)
     },
-    wroteDown: (text) =>
+    hasRecorded: (text) =>
       logged.some((line) => line.includes(text)) ||
       readdirSync(home, { recursive: true, withFileTypes: true }).some(
         (entry) => entry.isFile() && readFileSync(join(entry.parentPath, entry.name)).includes(text),
@@ -101,12 +100,12 @@ export async function appAt(
 }
 
 /** An operation's steps and log, for the message of a failed expectation. */
-export const told = ({ steps, log }: Operation): string =>
+export const formatOperation = ({ steps, log }: Operation): string =>
   [
     ...steps.map((each) => `${each.state} ${each.title}: ${each.detail}`),
     ...log.map(({ text }) => `  ${text}`),
   ].join('\n')
 
-/** `docker …` on a machine of the lab; throws where it fails. */
-export const dockerOn = (node: number, ...words: string[]): string =>
-  labScript('exec', `node${node}`, 'docker', ...words).trim()
+/** Runs the Docker CLI on a lab node. Throws if the command fails. */
+export const dockerOn = (node: number, ...args: string[]): string =>
+  labScript('exec', `node${node}`, 'docker', ...args).trim()

@@ -1,4 +1,4 @@
-// For lab tests: the lab's machines as endpoints, with their host keys trusted, and its script to cut and kill them.
+// Endpoints and host keys of the shared lab's hosts, and wrappers for lab.sh.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,43 +14,43 @@ export const hasLab = lab !== '' && labNet !== ''
 
 export const addressOfNode = (node: number): string => `${labNet}.${10 + node}`
 
-/** Runs lab.sh, as in `labScript('cut', 'node3')`; gives what it prints. */
-export const labScript = (...words: string[]): string => labInput('', ...words)
+/** Runs lab.sh and returns its output, for example `labScript('cut', 'node3')`. */
+export const labScript = (...args: string[]): string => labInput('', ...args)
 
-/** The same with something on its standard input. */
-export const labInput = (input: string | Uint8Array, ...words: string[]): string =>
-  execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), words, {
+/** Like `labScript`, with data on stdin. */
+export const labInput = (input: string | Uint8Array, ...args: string[]): string =>
+  execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), args, {
     env: { ...process.env, LAB: lab },
     encoding: 'utf8',
     input,
     stdio: ['pipe', 'pipe', 'ignore'],
   })
 
-/** Runs a command on a node, as if root logged in there; whether it succeeded is not asked. */
-export function tryOn(node: number, ...words: string[]): string {
+/** Runs a command as root on a node. Returns an empty string if the command fails. */
+export function tryOn(node: number, ...args: string[]): string {
   try {
-    return labScript('exec', `node${node}`, ...words)
+    return labScript('exec', `node${node}`, ...args)
   } catch {
     return ''
   }
 }
 
-type SshPart = Partial<Extract<EndpointInput, { kind: 'ssh' }>>
+type SshOverrides = Partial<Extract<EndpointInput, { kind: 'ssh' }>>
 
-/** root with the lab's key on a node, unless told otherwise. */
-export function sshTo(node: number, more: SshPart = {}): SshEndpoint {
+/** Logs in as root with the lab's key by default. */
+export function sshTo(node: number, overrides: SshOverrides = {}): SshEndpoint {
   const parsed = endpoint.parse({
     kind: 'ssh',
     host: addressOfNode(node),
     user: 'root',
     auth: { kind: 'key', path: join(lab, 'id_ed25519') },
-    ...more,
+    ...overrides,
   })
-  if (parsed.kind !== 'ssh') throw new Error('an SSH endpoint was asked for')
+  if (parsed.kind !== 'ssh') throw new Error('Expected an SSH endpoint.')
   return parsed
 }
 
-/** `ssh-ed25519 AAAA…`. */
+/** Returns the public key as `ssh-ed25519 AAAA…`. */
 export function hostKeyOfNode(node: number): string {
   const [type = '', base64 = ''] = readFileSync(join(lab, `node${node}`, 'host_key.pub'), 'utf8').split(' ')
   return `${type} ${base64}`

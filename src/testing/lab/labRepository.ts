@@ -1,4 +1,4 @@
-// For lab tests: an app whose repository holds one page, written, looked at and deployed as a user would.
+// A temporary Git repository with a one-page app, and helpers to deploy it.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,39 +6,38 @@ import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import type { ActionInput, ActionOf } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import { told, type LabApp } from './labApp.ts'
+import { formatOperation, type LabApp } from './labApp.ts'
 
-type Wish = Partial<ActionOf<'app.deploy'>>
-type Deploy = Extract<ActionInput, { kind: 'app.deploy' }>
+type DeployOverrides = Partial<ActionOf<'app.deploy'>>
+type DeployAction = Extract<ActionInput, { kind: 'app.deploy' }>
 
 export interface LabRepository {
   readonly folder: string
-  /** Runs git there. */
-  readonly git: (...words: string[]) => string
-  /** Commits another text of the page, which the app answers with at /page.txt. */
+  readonly git: (...args: string[]) => string
+  /** Commits the text that the app serves at /page.txt. */
   readonly write: (page: string) => void
-  /** Commits files by their paths. */
+  /** `files` maps paths to contents. */
   readonly commit: (message: string, files: Readonly<Record<string, string>>) => void
-  readonly wish: (more: Wish) => Promise<Deploy>
-  /** Deploys what was written last, to its good end. */
-  readonly deploy: (more?: Wish) => Promise<Operation>
+  readonly deployAction: (overrides: DeployOverrides) => Promise<DeployAction>
+  /** Deploys the latest commit and expects the deploy to succeed. */
+  readonly deploy: (overrides?: DeployOverrides) => Promise<Operation>
   readonly remove: () => void
 }
 
-/** @param app its name @param lab asked when it is needed first */
+/** @param lab a getter, so that the repository can be created before the app has started */
 export function labRepository(app: string, lab: () => LabApp): LabRepository {
   const folder = mkdtempSync(join(tmpdir(), 'app-'))
-  const git = (...words: string[]): string =>
-    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', ...words], {
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', ...args], {
       cwd: folder,
       encoding: 'utf8',
     })
   git('init', '-q', '-b', 'main')
-  const wish = async (more: Wish): Promise<Deploy> => {
-    const source = { url: folder, ref: '', path: '', ...more.source }
+  const deployAction = async (overrides: DeployOverrides): Promise<DeployAction> => {
+    const source = { url: folder, ref: '', path: '', ...overrides.source }
     const { plan, context, commit, subject } = await lab().app.handlers.apps.look(source, lab().context)
     const { type, dockerfile, port } = plan
-    return { kind: 'app.deploy', app, context, commit, subject, type, dockerfile, port, ...more, source }
+    return { kind: 'app.deploy', app, context, commit, subject, type, dockerfile, port, ...overrides, source }
   }
   const commit: LabRepository['commit'] = (message, files) => {
     for (const [name, text] of Object.entries(files)) {
@@ -59,10 +58,10 @@ export function labRepository(app: string, lab: () => LabApp): LabRepository {
           'FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
       }),
     commit,
-    wish,
-    deploy: async (more = {}) => {
-      const done = await lab().ended(await wish(more), 300_000)
-      expect(done.state, told(done)).toBe('converged')
+    deployAction,
+    deploy: async (overrides = {}) => {
+      const done = await lab().runToEnd(await deployAction(overrides), 300_000)
+      expect(done.state, formatOperation(done)).toBe('converged')
       return done
     },
     remove: () => rmSync(folder, { recursive: true }),

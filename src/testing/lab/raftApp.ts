@@ -1,5 +1,4 @@
-// For lab tests: the whole application over a lab of its own, with a connection to any machine of it, and a second start
-// on the same data folder.
+// The complete app on a dedicated lab. It can connect to any node, and restart with the same data folder.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,20 +10,18 @@ import { type Operation } from '../../shared/model/operation.ts'
 import type { Recovery } from '../../shared/model/swarm.ts'
 import type { App } from '../../main/app.ts'
 import { testApp } from '../appFixture.ts'
-import { told } from './labApp.ts'
+import { formatOperation } from './labApp.ts'
 
-export interface LabProgram {
+export interface LabInstance {
   readonly app: App
   readonly context: HandlerContext
-  /** All that was logged, a line each. */
   readonly logged: readonly string[]
-  /** A connection to that machine, saved once; its key and those of all machines that are up are trusted. */
+  /** Returns the ID of a saved connection to the node, and trusts the host keys of all running nodes. */
   connect(node: string): Promise<string>
   preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
-  /** @param within milliseconds */
-  until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
-  ended(connectionId: string, input: ActionInput, within?: number): Promise<Operation>
+  until(operation: Operation, done: (now: Operation) => boolean, timeoutMs?: number): Promise<Operation>
+  runToEnd(connectionId: string, input: ActionInput, timeoutMs?: number): Promise<Operation>
   stop(operation: Operation): Promise<Operation>
   recovery(connectionId: string): Promise<Recovery>
   close(): Promise<unknown>
@@ -33,11 +30,11 @@ export interface LabProgram {
 export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-raft-'))
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
 
-/** @param folder the data folder: what a program before kept there is known */
-export async function openLabProgram(
+/** @param folder the data folder. Reuse it to simulate a restart. */
+export async function startLabInstance(
   lab: Pick<FreshLab, 'folder' | 'address' | 'ssh' | 'lab'>,
   folder: string,
-): Promise<LabProgram> {
+): Promise<LabInstance> {
   const app = await testApp({ dataDir: folder, homeDir: folder })
   const { context, logged } = app
   const { connections, actions, swarm } = app.handlers
@@ -49,7 +46,7 @@ export async function openLabProgram(
       await connections.trustHostKey(key, context)
     }
   }
-  // As a reader would who is told that the link is being restored: an engine here was started again a moment ago.
+  // Retry while the connection is being restored, as a user would. These tests restart Docker often.
   const run = async (connectionId: string, input: ActionInput): Promise<Operation> => {
     const deadline = Date.now() + 150_000
     for (;;) {
@@ -61,13 +58,13 @@ export async function openLabProgram(
       await new Promise((resolve) => setTimeout(resolve, 500))
     }
   }
-  const until: LabProgram['until'] = async (operation, done, within = 120_000) => {
-    const end = Date.now() + within
+  const until: LabInstance['until'] = async (operation, done, timeoutMs = 120_000) => {
+    const deadline = Date.now() + timeoutMs
     for (;;) {
       const now = await actions.get({ operationId: operation.id }, context)
       if (done(now)) return now
-      if (Date.now() > end || now.state !== 'running')
-        throw new Error(`${now.state}: ${now.detail}\n${told(now)}`)
+      if (Date.now() > deadline || now.state !== 'running')
+        throw new Error(`${now.state}: ${now.detail}\n${formatOperation(now)}`)
       await new Promise((resolve) => setTimeout(resolve, 100))
     }
   }
@@ -84,8 +81,8 @@ export async function openLabProgram(
     preview: (connectionId, input) => actions.preview({ connectionId, action: action.parse(input) }, context),
     run,
     until,
-    ended: async (connectionId, input, within = 180_000) =>
-      until(await run(connectionId, input), ({ state }) => state !== 'running', within),
+    runToEnd: async (connectionId, input, timeoutMs = 180_000) =>
+      until(await run(connectionId, input), ({ state }) => state !== 'running', timeoutMs),
     stop: async (operation) => {
       await actions.detach({ operationId: operation.id }, context)
       return until(operation, ({ state }) => state !== 'running')
@@ -95,8 +92,8 @@ export async function openLabProgram(
   }
 }
 
-/** Whether a step is under way. */
-export const at =
+/** Matches an operation while a step with this title is running. */
+export const atStep =
   (title: RegExp) =>
   ({ steps }: Operation): boolean =>
     steps.some((step) => step.state === 'running' && title.test(step.title))

@@ -1,22 +1,22 @@
-// For tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel has NFS and IPVS: the application on its swarm.
+// Helpers for tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel supports NFS and IPVS.
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
 import type { AppDeps } from '../../main/core/deps.ts'
 import { eventually } from './eventually.ts'
-import { appAt, type LabApp } from './labApp.ts'
+import { connectTestApp, type LabApp } from './labApp.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
 
 const folder = process.env['SWARMDECK_VM'] ?? ''
-const machine = process.env['SWARMDECK_VM_ADDRESS'] ?? '10.76.0.2'
+const vmAddress = process.env['SWARMDECK_VM_ADDRESS'] ?? '10.76.0.2'
 export const hasVm = folder !== ''
 
-/** The NFS server, which is the machine itself, as its nodes reach it. */
+/** The VM itself is the NFS server. This is its address as seen from the nodes. */
 export const nfsServer = '10.77.0.1'
 export const nodeAddress = (node: number): string => `10.77.0.${10 + node}`
 
-/** Runs a command in the machine; throws where it fails. */
-export const inVm = (...words: string[]): string =>
+/** Runs a command in the VM. Throws if the command fails. */
+export const inVm = (...args: string[]): string =>
   execFileSync(
     'ssh',
     [
@@ -31,38 +31,38 @@ export const inVm = (...words: string[]): string =>
       ),
       '-i',
       join(folder, 'id_ed25519'),
-      `root@${machine}`,
-      shellLine(words),
+      `root@${vmAddress}`,
+      shellLine(args),
     ],
     { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 300_000 },
   ).trim()
 
-export const tryInVm = (...words: string[]): string => {
+export const tryInVm = (...args: string[]): string => {
   try {
-    return inVm(...words)
+    return inVm(...args)
   } catch {
     return ''
   }
 }
 
-/** `docker …` on a node. */
-export const dockerIn = (node: number, ...words: string[]): string =>
-  inVm('lab.sh', 'exec', `node${node}`, 'docker', ...words)
+/** Runs the Docker CLI on a node inside the VM. */
+export const dockerIn = (node: number, ...args: string[]): string =>
+  inVm('lab.sh', 'exec', `node${node}`, 'docker', ...args)
 
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
-/** Over the machine as a jump host, as a swarm behind a bastion is reached. */
+/** Connects to the VM's swarm, with the VM as a jump host. */
 export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
-  const lab = await appAt(
+  const lab = await connectTestApp(
     () => ({
       kind: 'ssh',
       host: nodeAddress(1),
       ...login,
-      jump: [{ host: machine, ...login }],
+      jump: [{ host: vmAddress, ...login }],
     }),
     () => [
-      { host: machine, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
+      { host: vmAddress, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
       ...[1, 2, 3].map((node) => ({
         host: nodeAddress(node),
         port: 22,
@@ -73,13 +73,14 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
     deps,
   )
   const { connectionId, context, app } = lab
-  // An emulated machine takes its time over a handshake: the links stand before anything is judged.
+  // SSH handshakes are slow under emulation, so open all node connections before the tests start.
   await eventually(async () => {
-    // The links know the nodes from the live picture.
+    // This request loads the cluster state, which the node connections need.
     await app.handlers.volumes.image({ connectionId }, context)
     const links = await app.handlers.nodes.testLink({ connectionId }, context)
     const failed = links.find(({ state }) => state.state !== 'ready')
-    if (links.length < 3 || failed !== undefined) throw new Error(`no link yet: ${JSON.stringify(failed)}`)
+    if (links.length < 3 || failed !== undefined)
+      throw new Error(`The nodes are not connected yet: ${JSON.stringify(failed)}`)
   }, 600_000)
   return lab
 }
@@ -87,7 +88,7 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
 /** Where `addExport` puts its exports. They are for NFS version 3, because they are outside of the root export. */
 const EXTRA_EXPORTS = '/srv/extra'
 
-/** Exports a new, empty file system of 32 MiB until the next `sweepVm`. @returns its path */
+/** Exports a new, empty file system of 32 MiB until the next `cleanVm`. @returns its path */
 export function addExport(name: string, options: string): string {
   const path = `${EXTRA_EXPORTS}/${name}`
   const fsid = randomInt(100, 1_000_000)
@@ -111,7 +112,7 @@ export function resetServers(): void {
 }
 
 /** Starting the docker CLI takes seconds here, so a node that is already clean is recognized by its folders. */
-const SWEEP_NODE = [
+const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',
   'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',
   '[ -z "$(ls containers)" ] || docker rm -f $(ls containers) >/dev/null',
@@ -119,14 +120,14 @@ const SWEEP_NODE = [
   'left',
 ].join('; ')
 
-/** Removes all that a test may have made. The firewall comes first, because a hung share blocks Docker. */
-export async function sweepVm(): Promise<void> {
+/** Removes everything that a test created. Opens the firewall first, because a hung share blocks Docker. */
+export async function cleanVm(): Promise<void> {
   inVm('iptables', '-F', 'INPUT')
   onNode(1, 'docker service ls -q | xargs -r docker service rm')
   await eventually(() => {
-    const left = [1, 2, 3].map((node) => onNode(node, SWEEP_NODE)).join('')
-    if (left !== '') throw new Error(`The nodes still have ${left}`)
-  }, patience)
+    const leftovers = [1, 2, 3].map((node) => onNode(node, CLEAN_NODE_SCRIPT)).join('')
+    if (leftovers !== '') throw new Error(`The nodes still have ${leftovers}`)
+  }, VM_TIMEOUT_MS)
   dockerIn(1, 'network', 'prune', '-f')
   resetServers()
 }
@@ -134,7 +135,6 @@ export async function sweepVm(): Promise<void> {
 const onNode = (node: number, script: string): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
 
-/** How long anything may take there, in milliseconds. */
-export const patience = 480_000
-/** Has a shell, and is on the machine already. */
+export const VM_TIMEOUT_MS = 480_000
+/** Has a shell, and is preloaded in the VM. */
 export const image = 'registry.lab:5000/web:1.0'

@@ -1,7 +1,6 @@
-// What main would answer to a question about an action, for unit tests.
 import type { ActionPreview } from '../../shared/model/operation.ts'
 
-export const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
+export const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Do it?',
   intro: '',
   consequences: [{ tone: 'warn', text: 'Something follows.', detail: '' }],
@@ -11,5 +10,5 @@ export const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
   typedName: null,
   note: null,
   asOf: '2026-01-01T10:00:00.000Z',
-  ...part,
+  ...overrides,
 })

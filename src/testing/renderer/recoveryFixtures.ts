@@ -1,17 +1,17 @@
-// A swarm that lost its quorum, for unit tests: whole and valid, with only what a test is about spelled out.
-import type { ManagerOutlook, Recovery } from '../../shared/model/swarm.ts'
+// Test factories for a swarm that has lost its quorum.
+import type { ManagerDiagnosis, Recovery } from '../../shared/model/swarm.ts'
 
-export const manager = (part: Partial<ManagerOutlook> = {}): ManagerOutlook => ({
+export const manager = (overrides: Partial<ManagerDiagnosis> = {}): ManagerDiagnosis => ({
   nodeId: 'n1',
   name: 'node1',
   address: '10.20.0.11:2377',
   state: 'connected',
-  detail: 'It answers and waits for the others.',
+  detail: 'It is waiting for the other managers.',
   error: null,
-  ...part,
+  ...overrides,
 })
 
-export const recovery = (part: Partial<Recovery> = {}): Recovery => ({
+export const recovery = (overrides: Partial<Recovery> = {}): Recovery => ({
   swarmId: 'kx2m9v7q1t4wabcdefghijklm',
   quorum: false,
   managers: [
@@ -21,15 +21,15 @@ export const recovery = (part: Partial<Recovery> = {}): Recovery => ({
       name: 'node2',
       address: '10.20.0.12:2377',
       state: 'engineDown',
-      detail: 'The machine answers, its engine does not.',
-      error: { code: 'docker.notRunning', message: 'The engine does not run.', hint: '', retryable: true },
+      detail: 'The server responds, but Docker does not.',
+      error: { code: 'docker.notRunning', message: 'Docker is not running.', hint: '', retryable: true },
     }),
     manager({
       nodeId: 'n3',
       name: 'node3',
       address: '10.20.0.13:2377',
       state: 'unreachable',
-      detail: 'No answer at all.',
+      detail: 'The server is not responding.',
     }),
   ],
   needed: 2,
@@ -45,18 +45,18 @@ export const recovery = (part: Partial<Recovery> = {}): Recovery => ({
     {
       kind: 'restore',
       title: 'Restore a backup',
-      detail: 'Where the managers are gone for good.',
+      detail: 'Use this if the managers are permanently lost.',
       manager: null,
       commands: [],
     },
     {
       kind: 'force',
       title: 'Force a new cluster on node1',
-      detail: 'It becomes the only manager, with all it knows.',
+      detail: 'It becomes the only manager, with its current state.',
       manager: 0,
       commands: ['docker swarm init --force-new-cluster'],
     },
   ],
   asOf: '2026-01-01T10:00:00.000Z',
-  ...part,
+  ...overrides,
 })

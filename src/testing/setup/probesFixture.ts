@@ -1,4 +1,4 @@
-// For tests: machines as a check would find them, and probes that find just that.
+// Fake probes and sample server facts.
 import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup.ts'
 import {
   sampleFacts,
@@ -7,58 +7,58 @@ import {
 } from '../shared/setupSamples.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import type { Probes } from '../../main/features/setup/probe/probes.ts'
-import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts'
+import type { ProbeServer } from '../../main/features/nodes/network/probeServers.ts'
 
-/** A sound machine with Docker and in no swarm. */
-export const soundFacts = (
+/** A healthy server that has Docker and is not in a swarm. */
+export const healthyFacts = (
   hostname: string,
   address: string,
-  more: Partial<MachineFacts> = {},
+  overrides: Partial<MachineFacts> = {},
 ): MachineFacts => {
-  const facts = sampleFacts({ hostname, login: 'root', root: 'root', ...more })
+  const facts = sampleFacts({ hostname, login: 'root', root: 'root', ...overrides })
   return {
     ...facts,
-    docker: more.docker ?? { ...facts.docker, engineId: `engine of ${hostname}` },
-    addresses: more.addresses ?? [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }],
+    docker: overrides.docker ?? { ...facts.docker, engineId: `engine of ${hostname}` },
+    addresses: overrides.addresses ?? [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }],
   }
 }
 
 export { finding, reachProbe }
 
 export interface FakeProbes extends Probes {
-  /** The machines that were looked at, in order; `reach` for who reaches whom. */
-  readonly asked: string[]
-  /** What was last asked about who reaches whom. */
-  readonly reached: () => readonly ReachMachine[]
+  /** The inspected server IDs in order, with `reach` for each connectivity test. */
+  readonly calls: string[]
+  /** The servers passed to the last connectivity test. */
+  readonly lastProbed: () => readonly ProbeServer[]
 }
 
 /**
- * @param look what one machine looks like; rejecting is a fault of the probe itself
- * @param trouble what is found between two machines where it is not open
+ * @param inspect returns a server's result. Reject to simulate a failure of the probe itself.
+ * @param overrideProbe returns the result for a port, or null if the port is open
  */
 export function fakeProbes(
-  look: (
+  inspect: (
     machineId: string,
     host: Host,
   ) => Promise<{ facts: MachineFacts | null; findings: readonly Finding[] }>,
-  trouble: (from: string, to: string, port: ReachPort) => Partial<ReachProbe> | null = () => null,
+  overrideProbe: (from: string, to: string, port: ReachPort) => Partial<ReachProbe> | null = () => null,
 ): FakeProbes {
-  const asked: string[] = []
-  let reached: readonly ReachMachine[] = []
+  const calls: string[] = []
+  let lastProbed: readonly ProbeServer[] = []
   return {
-    asked,
-    reached: () => reached,
+    calls,
+    lastProbed: () => lastProbed,
     machine: async ({ machineId, host, onStep }, signal) => {
-      asked.push(machineId)
-      onStep('Looking at Docker')
-      const found = await look(machineId, host)
+      calls.push(machineId)
+      onStep('Checking Docker')
+      const found = await inspect(machineId, host)
       signal.throwIfAborted()
       return found
     },
-    across: () => new Map(),
+    compare: () => new Map(),
     reach: async (machines, _, onProbe, signal) => {
-      asked.push('reach')
-      reached = machines
+      calls.push('reach')
+      lastProbed = machines
       for (const from of machines) {
         for (const to of machines) {
           if (from === to) continue
@@ -72,7 +72,7 @@ export function fakeProbes(
           await Promise.resolve()
           signal.throwIfAborted()
           for (const port of ports)
-            onProbe(reachProbe(from.id, to.id, port, trouble(from.id, to.id, port) ?? {}))
+            onProbe(reachProbe(from.id, to.id, port, overrideProbe(from.id, to.id, port) ?? {}))
         }
       }
     },

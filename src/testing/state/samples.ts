@@ -1,4 +1,4 @@
-// For tests: small objects as the models have them, with only what matters given.
+// Model fixtures with defaults, so that a test specifies only the relevant fields.
 import type { Network } from '../../shared/model/network.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import * as whole from '../shared/samples.ts'
@@ -7,7 +7,7 @@ import type { Task } from '../../shared/model/task.ts'
 import {
   countStates,
   emptyClusterState,
-  keptTasks,
+  selectRetainedTasks,
   type ClusterState,
 } from '../../main/core/state/clusterState.ts'
 import { serviceHealthOf } from '../../main/core/state/health/serviceHealth.ts'
@@ -24,10 +24,10 @@ export const connected = {
   apiVersion: '1.41',
 } as const
 
-/** Told by its id alone; a manager where it has a manager's standing. */
-export function sampleNode(part: Partial<SwarmNode> = {}): SwarmNode {
-  const id = part.id ?? 'node1'
-  return whole.sampleNode({ id, hostname: id, role: part.manager ? 'manager' : 'worker', ...part })
+/** The hostname defaults to the id. The role is `manager` if `manager` is set. */
+export function sampleNode(overrides: Partial<SwarmNode> = {}): SwarmNode {
+  const id = overrides.id ?? 'node1'
+  return whole.sampleNode({ id, hostname: id, role: overrides.manager ? 'manager' : 'worker', ...overrides })
 }
 
 export const sampleManager = (id: string, reachable = true, leader = false): SwarmNode =>
@@ -37,23 +37,23 @@ export const sampleManager = (id: string, reachable = true, leader = false): Swa
     manager: { leader, reachability: reachable ? 'reachable' : 'unreachable', address: '10.0.0.1:2377' },
   })
 
-/** Told by its name alone; its health follows from its figures. */
-export function sampleService(part: Partial<Service> = {}): Service {
+/** The id defaults to the name, and the health is derived from the counts. */
+export function sampleService(overrides: Partial<Service> = {}): Service {
   const service = whole.sampleService({
-    id: part.name ?? 'web',
+    id: overrides.name ?? 'web',
     image: 'web:1.0',
-    mode: { kind: 'replicated', replicas: part.desired ?? 1 },
+    mode: { kind: 'replicated', replicas: overrides.desired ?? 1 },
     running: 1,
     desired: 1,
-    // What is missing is overdue where a test says nothing else.
-    overdue: Math.max(0, (part.desired ?? 1) - (part.running ?? 1)),
-    ...part,
+    // Missing replicas are overdue by default.
+    overdue: Math.max(0, (overrides.desired ?? 1) - (overrides.running ?? 1)),
+    ...overrides,
   })
-  return { ...service, health: part.health ?? serviceHealthOf(service) }
+  return { ...service, health: overrides.health ?? serviceHealthOf(service) }
 }
 
-/** Its phase follows from its states. */
-export function sampleTask(part: Partial<Task> = {}): Task {
+/** The phase is derived from the current and desired state. */
+export function sampleTask(overrides: Partial<Task> = {}): Task {
   const task = whole.sampleTask({
     id: 'task1',
     serviceId: 'web',
@@ -61,7 +61,7 @@ export function sampleTask(part: Partial<Task> = {}): Task {
     image: 'web:1.0',
     since: at,
     createdAt: at,
-    ...part,
+    ...overrides,
   })
   return { ...task, phase: taskPhaseOf(task.state, task.desiredState) }
 }
@@ -85,8 +85,8 @@ export const sampleInfo: NonNullable<ClusterState['info']> = {
   clockAhead: 0,
 }
 
-/** A synced picture of these objects. */
-export function sampleState(parts: {
+/** A synced cluster state with these objects. */
+export function sampleState(objects: {
   nodes?: readonly SwarmNode[]
   services?: readonly Service[]
   tasks?: readonly Task[]
@@ -94,16 +94,16 @@ export function sampleState(parts: {
 }): ClusterState {
   const byId = <T extends { readonly id: string }>(list: readonly T[] = []): Map<string, T> =>
     new Map(list.map((each) => [each.id, each]))
-  const tasks = parts.tasks ?? []
+  const tasks = objects.tasks ?? []
   const byService = Map.groupBy(tasks, (task) => task.serviceId)
   return {
     ...emptyClusterState(connected),
     synced: true,
     asOf: '2026-01-31T10:00:00.000Z',
-    nodes: byId(parts.nodes),
-    services: byId(parts.services),
-    networks: byId(parts.networks),
-    tasks: byId([...byService.values()].flatMap((own) => keptTasks(own))),
-    taskStates: new Map([...byService].map(([id, own]) => [id, countStates(own)])),
+    nodes: byId(objects.nodes),
+    services: byId(objects.services),
+    networks: byId(objects.networks),
+    tasks: byId([...byService.values()].flatMap((serviceTasks) => selectRetainedTasks(serviceTasks))),
+    taskStates: new Map([...byService].map(([id, serviceTasks]) => [id, countStates(serviceTasks)])),
   }
 }

@@ -1,17 +1,17 @@
-// For tests of migrations: a stack that is deployed through the application, and later from its saved file.
+// Helpers for migration tests: deploy a stack through the app, and plan it again from its saved file.
 import { expect } from 'vitest'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { StackPlan } from '../../shared/model/stack.ts'
 import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
-import { told, type LabApp } from '../lab/labApp.ts'
+import { formatOperation, type LabApp } from '../lab/labApp.ts'
 
 export const clientOf = ({ app, context }: LabApp) => localClient(contract, app.handlers, context.caller)
 
 export async function runToSuccess(lab: LabApp, action: ActionInput, timeoutMs?: number): Promise<Operation> {
-  const operation = await lab.ended(action, timeoutMs)
-  expect(operation.state, told(operation)).toBe('converged')
+  const operation = await lab.runToEnd(action, timeoutMs)
+  expect(operation.state, formatOperation(operation)).toBe('converged')
   return operation
 }
 

@@ -1,89 +1,89 @@
-// Following across a lost link, drains and removals, and the stream of operations.
 import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { drainSighting, followDrain } from './followDrain.ts'
-import { removalSighting } from './followRemoval.ts'
+import { getDrainStatus, followDrain } from './followDrain.ts'
+import { getRemovalStatus } from './followRemoval.ts'
 import { follow } from './follow.ts'
 import { merge, operationChanges } from '../../features/operations/operationChanges.ts'
-import type { Sighting } from './sighting.ts'
+import type { FollowStatus } from './follower.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-test('a lost link is waited out, and said once', async () => {
-  let asked = 0
+test('waits for a lost connection and logs it once', async () => {
+  let calls = 0
   const fake = await fakeEngine(({ path }) => (path === '/tasks' ? { body: [] } : undefined))
-  const seen: Sighting[] = []
-  const surroundings = {
+  const seen: FollowStatus[] = []
+  const deps = {
     engine: async () => {
-      asked += 1
-      if (asked <= 2) throw new AppError('link.lost', 'The link to lab is lost.')
+      calls += 1
+      if (calls <= 2) throw new AppError('link.lost', 'The connection to lab was lost.')
       return fake.engine
     },
     nodes: () => new Map(),
   }
-  const what = { kind: 'tasksGone', serviceId: 's' } as const
-  for await (const sighting of follow(what, 'web', surroundings, new AbortController().signal))
-    seen.push(sighting)
+  const plan = { kind: 'tasksGone', serviceId: 's' } as const
+  for await (const status of follow(plan, 'web', deps, new AbortController().signal)) seen.push(status)
   expect(seen.map(({ state }) => state)).toEqual(['running', 'running', 'converged'])
   expect(seen.map(({ log }) => log[0])).toEqual([
-    'Waiting for the cluster: The link to lab is lost.',
+    'Waiting for the cluster: The connection to lab was lost.',
     undefined,
-    'The link is back',
+    'Connection restored',
   ])
   await fake.close()
 })
 
-test('a connection to a manager that was demoted shows nothing any more, also where it still answers once', async () => {
-  const lastWord = {
+test('demoting the connected manager reports that the connection needs another one, even if the node still responds', async () => {
+  const demotedNode = {
     ID: 'id1',
     Spec: { Role: 'worker', Availability: 'active' },
     Description: { Hostname: 'node1' },
   }
-  const what = { kind: 'roleSettles', nodeId: 'id1', role: 'worker' } as const
+  const plan = { kind: 'roleSettles', nodeId: 'id1', role: 'worker' } as const
   for (const [connected, detail] of [
     [true, 'node1 is a worker; this connection needs another manager'],
     [false, 'node1 is a worker'],
   ] as const) {
-    const fake = await fakeEngine(() => ({ body: lastWord }))
-    const surroundings = { engine: () => Promise.resolve(fake.engine), nodes: () => new Map() }
-    const seen: Sighting[] = []
+    const fake = await fakeEngine(() => ({ body: demotedNode }))
+    const deps = { engine: () => Promise.resolve(fake.engine), nodes: () => new Map() }
+    const seen: FollowStatus[] = []
     const signal = new AbortController().signal
-    for await (const each of follow({ ...what, connected }, 'node1', surroundings, signal)) seen.push(each)
+    for await (const each of follow({ ...plan, connected }, 'node1', deps, signal)) seen.push(each)
     expect(seen).toMatchObject([{ state: 'converged', detail }])
     await fake.close()
   }
 })
 
-test('a removal tells tasks that stop from tasks out of reach', () => {
-  expect(removalSighting(2, 3, 0)).toMatchObject({ state: 'running', progress: { done: 1, total: 3 } })
-  expect(removalSighting(0, 3, 1)).toMatchObject({
+test('a removal distinguishes stopping tasks from tasks on down nodes', () => {
+  expect(getRemovalStatus(2, 3, 0)).toMatchObject({ state: 'running', progress: { done: 1, total: 3 } })
+  expect(getRemovalStatus(0, 3, 1)).toMatchObject({
     state: 'converged',
-    detail: 'Removed, its tasks are gone; 1 task on a node that is down ends when it is back',
+    detail: 'Service and tasks removed; 1 task on a down node will stop when the node is back',
   })
 })
 
-test('a drain is done when no task is left, and superseded when someone takes it back', () => {
+test('a drain finishes when no task is left, and is superseded if the node is reactivated', () => {
   const seen = new Set<string>()
   const node = { name: 'node3', availability: 'drain', down: false, jobs: [] } as const
   const leaving = { id: 'b', phase: 'stopping' } as const
-  expect(drainSighting({ ...node, tasks: [{ id: 'a', phase: 'running' }, leaving] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, tasks: [{ id: 'a', phase: 'running' }, leaving] }, seen)).toMatchObject({
     state: 'running',
     progress: { done: 0, total: 2 },
   })
-  expect(drainSighting({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 2 },
-    detail: '1 task has yet to leave node3',
+    detail: '1 task is still on node3',
   })
-  expect(drainSighting({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({ state: 'converged' })
-  expect(drainSighting({ ...node, tasks: [] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({
+    state: 'converged',
+  })
+  expect(getDrainStatus({ ...node, tasks: [] }, seen)).toMatchObject({
     state: 'converged',
     progress: { done: 2, total: 2 },
   })
-  expect(drainSighting({ ...node, availability: 'active', tasks: [leaving] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, availability: 'active', tasks: [leaving] }, seen)).toMatchObject({
     state: 'superseded',
   })
 })
@@ -102,8 +102,8 @@ test('a drain names the jobs that it does not stop', async () => {
     return { body: { ID: 'n3', Spec: { Availability: 'drain' }, Description: { Hostname: 'node3' } } }
   })
   const drain = followDrain('n3')
-  const look = () => drain.look(fake.engine, new Map(), new AbortController().signal)
-  expect((await look()).detail).toBe('1 task has yet to leave node3; the job backup runs to its end first')
+  const look = () => drain.poll(fake.engine, new Map(), new AbortController().signal)
+  expect((await look()).detail).toBe('1 task is still on node3; waiting for job backup to finish')
   await look()
   expect(fake.requests.filter(({ path }) => path === '/services')).toHaveLength(1)
   task.Status.State = 'complete'
@@ -130,7 +130,7 @@ const operation = (id: string, detail: string): Operation => ({
   undo: null,
 })
 
-test('operations stream: all first, then what changed and what was cleared', async () => {
+test('the operations stream sends the full list, then changes and removals', async () => {
   const all = new Map([['a', operation('a', 'one')]])
   let announce: (id: string) => void = () => {}
   const end = new AbortController()
@@ -157,7 +157,7 @@ test('operations stream: all first, then what changed and what was cleared', asy
   expect((await items.next()).done).toBe(true)
 })
 
-test('two waiting items become one with the newer state of each', () => {
+test('merging two queued items keeps the newer state of each operation', () => {
   const older = { reset: true, operations: [operation('a', 'old'), operation('b', 'x')], removed: [] }
   const newer = { reset: false, operations: [operation('a', 'new')], removed: ['b'] }
   expect(merge(older, newer)).toMatchObject({

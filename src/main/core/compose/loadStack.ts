@@ -1,105 +1,105 @@
-// The seam of loading: files in, one stack file in its long form and everything there is to say about it out. Pure.
-import type { ComposePlace, ComposeProblem, StackCheck, StackSource } from '../../../shared/model/stack.ts'
+// The entry point for loading: turns source files into one normalized stack file and a list of problems.
+import type { ComposeLocation, ComposeProblem, StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
-import { checkOf } from './load/checkOf.ts'
+import { buildStackCheck } from './load/stackCheck.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
 import { mergeFiles } from './load/mergeFiles.ts'
-import { fileObjectsOf, networksOf, volumesOf } from './load/objectsOf.ts'
+import { fileObjectsOf, networksOf, volumesOf } from './load/topLevelObjects.ts'
 import type { Path, Problems } from './load/problems.ts'
-import { Reading } from './load/reading.ts'
+import { ValueReader } from './load/valueReader.ts'
 import { serviceOf } from './load/service.ts'
 import { at, entriesOf, type MapTree, type Span, type Tree } from './load/tree.ts'
-import { normalVersion, versionOf } from './load/version.ts'
+import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './stackRequests.ts'
-import { warnOfRefused } from './validate/engineRefuses.ts'
-import { warnOfLostPorts } from './validate/lostPorts.ts'
+import { warnAboutDaemonRejections } from './validate/daemonChecks.ts'
+import { warnAboutDroppedPorts } from './validate/droppedPorts.ts'
 import { checkReferences } from './validate/references.ts'
 import { validateTree } from './validate/validateTree.ts'
-import { warnOfIgnored, warnOfNoBreakSpaces } from './validate/warnings.ts'
+import { warnAboutIgnoredKeys, warnAboutNoBreakSpaces } from './validate/warnings.ts'
 
-export interface Loaded {
-  /** Null where an error keeps it from being read to its end. */
+export interface LoadResult {
+  /** Null if an error prevented loading. */
   readonly file: ComposeFile | null
   readonly problems: readonly ComposeProblem[]
   readonly check: StackCheck
 }
 
 /**
- * Reads, merges and interpolates the files of `source`, checks them, and brings them into the long form, as
- * `docker stack deploy` loads them. Never throws for what the files hold. The variable PWD, where it is given, is the folder
- * that the files lie in: relative binds start there, as ~ starts at HOME.
+ * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Invalid content is reported
+ * as problems and never throws. If PWD is set, it is the base for relative bind mounts, as HOME is for ~.
  */
-export function loadStack(source: StackSource): Loaded {
+export function loadStack(source: StackSource): LoadResult {
   const loaded = loadFiles(source)
   const { rawTrees, trees, problems } = loaded
-  // As written: the CLI fills no variable into it
+  // Use the raw trees, because the CLI does not interpolate the version.
   const versions = rawTrees.map((tree) => versionOf(tree, problems))
-  let fits = true
+  let isSwarmCompatible = true
   for (const [index, tree] of trees.entries()) {
     const minor = versions[index]?.minor ?? null
     if (minor === null) {
-      fits = false
+      isSwarmCompatible = false
       continue
     }
-    if (validateTree(tree, minor, problems).foreign > 0) fits = false
-    warnOfIgnored(tree, problems)
-    warnOfNoBreakSpaces(tree, problems)
-    if (buildsOnly(tree)) fits = false
+    if (validateTree(tree, minor, problems).composeOnlyCount > 0) isSwarmCompatible = false
+    warnAboutIgnoredKeys(tree, problems)
+    warnAboutNoBreakSpaces(tree, problems)
+    if (hasBuildWithoutImage(tree)) isSwarmCompatible = false
   }
   checkSameVersion(
-    versions.map((each) => normalVersion(each.written)),
+    versions.map((each) => normalizeVersion(each.written)),
     loaded,
   )
-  const whole = problems.errors === 0 && trees.length === source.compose.length
-  const file = whole ? fileOf(loaded, versions[0]?.written ?? '') : null
-  // A file for one machine is adapted first, and then looked at again
-  if (file !== null && fits && problems.errors === 0) {
+  const isComplete = problems.errors === 0 && trees.length === source.compose.length
+  const file = isComplete ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
+  // Single-host files get these checks after they have been adapted.
+  if (file !== null && isSwarmCompatible && problems.errors === 0) {
     const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
-    tellConversion(file, nearestTo, problems)
-    warnOfRefused(file, nearestTo, problems)
+    reportConversionProblems(file, nearestTo, problems)
+    warnAboutDaemonRejections(file, nearestTo, problems)
   }
-  return { file, problems: problems.all, check: checkOf(loaded, file, fits) }
+  return { file, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
 }
 
-function fileOf(loaded: LoadedFiles, version: string): ComposeFile | null {
+function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | null {
   const { trees, files, variables, problems } = loaded
-  const reading = new Reading(problems)
+  const reader = new ValueReader(problems)
   const context = {
     files,
     lookup: variables.lookup,
     lookupGiven: variables.lookupGiven,
-    passedOn: (name: string, place: ComposePlace) => variables.used(name, null, place),
+    onPassThrough: (name: string, place: ComposeLocation) => variables.recordUse(name, null, place),
     problems,
   }
-  const read = { ...files.read, variables: variables.asked }
+  const read = { ...files.read, variables: variables.referenced }
   const laterNames = (index: number, section: string): ReadonlySet<string> =>
     new Set(trees.slice(index + 1).flatMap((tree) => entriesOf(at(tree, section)).map(({ key }) => key)))
   const [first, ...rest] = trees.map((tree, index): ComposeFile => ({
     version,
-    services: entriesOf(at(tree, 'services')).map(({ key, value }) =>
-      serviceOf(reading, context, key, value),
-    ),
-    networks: networksOf(reading, at(tree, 'networks')),
-    volumes: volumesOf(reading, at(tree, 'volumes')),
-    secrets: fileObjectsOf(reading, files, 'secret', at(tree, 'secrets'), laterNames(index, 'secrets')),
-    configs: fileObjectsOf(reading, files, 'config', at(tree, 'configs'), laterNames(index, 'configs')),
+    services: entriesOf(at(tree, 'services')).map(({ key, value }) => serviceOf(reader, context, key, value)),
+    networks: networksOf(reader, at(tree, 'networks')),
+    volumes: volumesOf(reader, at(tree, 'volumes')),
+    secrets: fileObjectsOf(reader, files, 'secret', at(tree, 'secrets'), laterNames(index, 'secrets')),
+    configs: fileObjectsOf(reader, files, 'config', at(tree, 'configs'), laterNames(index, 'configs')),
     read,
   }))
   if (first === undefined) return null
   const file = mergeFiles([first, ...rest])
-  warnOfLostPorts([first, ...rest], file, (path) => spanAt(trees, path), problems)
+  warnAboutDroppedPorts([first, ...rest], file, (path) => spanAt(trees, path), problems)
   checkReferences(file, (path) => spanAt(trees, path), problems)
   return file
 }
 
-/** What only converting finds out, at its place as everything else. */
-function tellConversion(file: ComposeFile, nearestTo: (path: Path) => Span | null, problems: Problems): void {
+function reportConversionProblems(
+  file: ComposeFile,
+  nearestTo: (path: Path) => Span | null,
+  problems: Problems,
+): void {
   for (const { at: path, message, hint } of convertProblems(file))
     problems.error('convert', path, nearestTo(path), message, hint)
 }
 
-/** Whether a service has no image before it is built: the file was written for one machine. */
-const buildsOnly = (tree: MapTree): boolean =>
+/** A service with `build` but no `image` indicates a single-host Compose file. */
+const hasBuildWithoutImage = (tree: MapTree): boolean =>
   entriesOf(at(tree, 'services')).some(
     ({ value }) => at(value, 'build') !== undefined && at(value, 'image') === undefined,
   )
@@ -113,27 +113,27 @@ function checkSameVersion(versions: readonly string[], { trees, problems }: Load
       'versionMismatch',
       ['version'],
       at(tree, 'version')?.span ?? tree?.span ?? null,
-      `This file is of version ${version}, and the first one of ${first}.`,
-      'Files that are merged must be of one version.',
+      `This file uses version ${version}, but the first file uses ${first}.`,
+      'Use the same version in all merged files.',
     )
   }
 }
 
-/** Of `path`, or of the nearest above it that is written. */
+/** Falls back to the closest ancestor of `path` that exists in the files. */
 function nearestSpanTo(trees: readonly MapTree[], path: Path): Span | null {
   const known = path.findLastIndex((_, index) => spanAt(trees, path.slice(0, index + 1)) !== null)
   return spanAt(trees, path.slice(0, known + 1))
 }
 
-/** Of the last file that has it. */
+/** Uses the last file that contains `path`. */
 function spanAt(trees: readonly MapTree[], path: Path): Span | null {
   for (const tree of trees.toReversed()) {
-    let here: Tree | undefined = tree
+    let current: Tree | undefined = tree
     for (const part of path) {
-      if (here?.kind === 'map') here = here.entries.get(String(part))?.value
-      else here = here?.kind === 'list' && typeof part === 'number' ? here.items[part] : undefined
+      if (current?.kind === 'map') current = current.entries.get(String(part))?.value
+      else current = current?.kind === 'list' && typeof part === 'number' ? current.items[part] : undefined
     }
-    if (here !== undefined) return here.span
+    if (current !== undefined) return current.span
   }
   return null
 }

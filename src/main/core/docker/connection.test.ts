@@ -1,4 +1,3 @@
-// The life of a connection to an engine on a unix socket: states, waiting, trying again.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,14 +36,14 @@ const stop = () =>
     engine.server.closeAllConnections()
   })
 function connection(
-  more: Partial<LinkDeps> = {},
+  overrides: Partial<LinkDeps> = {},
   target: unknown = { kind: 'local', socket },
-  stoodBefore = false,
+  connectedBefore = false,
 ): EngineConnection {
-  const made = new EngineConnection({
+  const created = new EngineConnection({
     endpoint: endpoint.parse(target),
     secrets: { hops: [] },
-    stoodBefore,
+    connectedBefore,
     deps: {
       homeDir: folder,
       dataDir: folder,
@@ -52,23 +51,23 @@ function connection(
       platform: process.platform,
       log: () => {},
       startDemo: () => Promise.reject(new Error('no demo')),
-      ...more,
+      ...overrides,
     },
   })
-  open.push(made)
-  return made
+  open.push(created)
+  return created
 }
-const reached = (from: EngineConnection, wanted: (state: LinkState) => boolean): Promise<LinkState> =>
+const waitForState = (from: EngineConnection, predicate: (state: LinkState) => boolean): Promise<LinkState> =>
   new Promise((resolve) => {
-    if (wanted(from.state)) return resolve(from.state)
+    if (predicate(from.state)) return resolve(from.state)
     const stopListening = from.onState((state) => {
-      if (!wanted(state)) return
+      if (!predicate(state)) return
       stopListening()
       resolve(state)
     })
   })
 
-it('is idle until it is asked, then connected with the versions agreed on', async () => {
+it('is idle until first used, then connects with the negotiated API version', async () => {
   await start()
   const link = connection()
   expect(link.state).toEqual({ state: 'idle' })
@@ -77,7 +76,7 @@ it('is idle until it is asked, then connected with the versions agreed on', asyn
   expect(found).toMatchObject({ apiVersion: '1.51', engineVersion: '28.5.1' })
   expect(link.engine()).toBe(found)
   expect(link.state).toMatchObject({ state: 'connected', via: 'socket' })
-  const state = await reached(link, (each) => each.state === 'connected' && each.latencyMs !== null)
+  const state = await waitForState(link, (each) => each.state === 'connected' && each.latencyMs !== null)
   expect(state).toMatchObject({ latencyMs: expect.any(Number) })
 })
 
@@ -101,7 +100,7 @@ it('skips the backoff after a wake, but does not retry a failure that needs the 
   expect([states.at(0), refused.state.state]).toEqual(['connecting', 'failed'])
 })
 
-it('says why it failed, and tries again by itself only where that can help', async () => {
+it('reports the error and retries automatically only if it is transient', async () => {
   await start()
   engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   const old = connection()
@@ -116,47 +115,44 @@ it('says why it failed, and tries again by itself only where that can help', asy
   })
 })
 
-it.skipIf(isWindows)(
-  'waits for an engine that is not there yet, as after a boot, where it led to one before',
-  async () => {
-    writeFileSync(socket, '')
-    const link = connection({}, { kind: 'local', socket }, true)
-    link.connect()
-    const state = await reached(link, (each) => each.state === 'failed')
-    expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
-    rmSync(socket)
-    await start()
-    await reached(link, (each) => each.state === 'connected')
-  },
-)
+it.skipIf(isWindows)('waits for Docker to start if the connection has worked before', async () => {
+  writeFileSync(socket, '')
+  const link = connection({}, { kind: 'local', socket }, true)
+  link.connect()
+  const state = await waitForState(link, (each) => each.state === 'failed')
+  expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
+  rmSync(socket)
+  await start()
+  await waitForState(link, (each) => each.state === 'connected')
+})
 
-it('loses an engine that stops, refuses what is asked of it meanwhile, and comes back by itself', async () => {
+it('rejects requests while Docker is stopped, then reconnects', async () => {
   await start()
   const link = connection()
   await link.ready(never)
   await stop()
-  await reached(link, (state) => state.state === 'reconnecting')
+  await waitForState(link, (state) => state.state === 'reconnecting')
   expect(() => link.engine()).toThrow(expect.objectContaining({ code: 'link.lost' }))
   await expect(link.ready(never)).rejects.toMatchObject({ code: 'link.lost' })
   engine = new FakeEngine(handshake)
   await start()
   link.retryNow()
-  await reached(link, (state) => state.state === 'connected')
+  await waitForState(link, (state) => state.state === 'connected')
   expect(link.engine().engineVersion).toBe('28.5.1')
 })
 
-it('gives up on what cannot help, and begins anew when it is asked to', async () => {
+it('stops retrying after a permanent error and reconnects on request', async () => {
   await start()
   const link = connection()
   await link.ready(never)
   await stop()
-  await reached(link, (state) => state.state === 'reconnecting')
+  await waitForState(link, (state) => state.state === 'reconnecting')
   engine = new FakeEngine(handshake)
   engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   await start()
   link.retryNow()
-  const given = await reached(link, (state) => state.state === 'failed')
-  expect(given).toMatchObject({
+  const failed = await waitForState(link, (state) => state.state === 'failed')
+  expect(failed).toMatchObject({
     nextTryAt: null,
     lastLiveAt: expect.any(String),
     error: { code: 'docker.tooOld' },
@@ -165,7 +161,7 @@ it('gives up on what cannot help, and begins anew when it is asked to', async ()
   expect((await link.ready(never)).engineVersion).toBe('28.5.1')
 })
 
-it('goes on when a listener throws', async () => {
+it('keeps working when a listener throws', async () => {
   await start()
   const link = connection()
   link.onState(() => {
@@ -174,7 +170,7 @@ it('goes on when a listener throws', async () => {
   expect((await link.ready(never)).apiVersion).toBe('1.51')
 })
 
-it('does not break a silent stream by asking whether the engine is there', async () => {
+it('keeps an idle stream open while pinging Docker', async () => {
   await start()
   const link = connection()
   const { docker } = await link.ready(never)
@@ -187,7 +183,7 @@ it('does not break a silent stream by asking whether the engine is there', async
 })
 
 describe('disconnecting', () => {
-  it('makes it idle, ends what runs, and it can be connected again', async () => {
+  it('returns to idle and allows reconnecting', async () => {
     await start()
     const link = connection()
     await link.ready(never)
@@ -195,7 +191,7 @@ describe('disconnecting', () => {
     expect(link.state).toEqual({ state: 'idle' })
     expect((await link.ready(never)).apiVersion).toBe('1.51')
   })
-  it('stops an attempt that is under way', async () => {
+  it('cancels an attempt in progress', async () => {
     const link = connection(
       {},
       { kind: 'ssh', host: '127.0.0.1', port: 9, user: 'a', auth: { kind: 'password', password: 'x' } },
@@ -205,7 +201,7 @@ describe('disconnecting', () => {
     await new Promise((resolve) => setTimeout(resolve, 100))
     expect(link.state).toEqual({ state: 'idle' })
   })
-  it('for good leaves nothing that could connect', async () => {
+  it('prevents reconnecting after close()', async () => {
     await start()
     const link = connection()
     await link.close()
@@ -214,14 +210,14 @@ describe('disconnecting', () => {
   })
 })
 
-it('gives up waiting with the signal', async () => {
-  engine.server.removeAllListeners('request') // it takes connections and never answers
+it('stops waiting when the signal aborts', async () => {
+  engine.server.removeAllListeners('request') // Accepts connections but never responds.
   await start()
   const link = connection()
   await expect(link.ready(AbortSignal.timeout(50))).rejects.toMatchObject({ code: 'timeout' })
 })
 
-it('starts the demo and stops it with the link', async () => {
+it('starts the demo engine and stops it when the connection closes', async () => {
   await start()
   const sizes: unknown[] = []
   let stopped = 0

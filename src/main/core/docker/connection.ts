@@ -1,4 +1,4 @@
-// The life of one connection: connect, ask, notice a dead link, come back; its state is what the screen shows.
+// The lifecycle of a connection: connect, prompt the user, detect failures and reconnect. The UI shows its state.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
@@ -8,7 +8,7 @@ import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from './engine.ts'
 import type { EngineLink } from './engineLink.ts'
 import { startHeartbeat } from './heartbeat.ts'
-import type { LinkDeps, Question } from '../endpoints/linkDeps.ts'
+import type { LinkDeps, AuthPrompt } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { attributeToOffline } from './offline.ts'
 import { openLink } from './openLink.ts'
@@ -19,7 +19,6 @@ export type { LinkDeps } from '../endpoints/linkDeps.ts'
 /** A resume restarts a connection attempt that is older than this: it probably started on the previous network. */
 const STALE_ATTEMPT_MS = 2_000
 
-/** Owns the link to one engine for as long as the connection is wanted. */
 export class EngineConnection {
   readonly #endpoint: Endpoint
   readonly #secrets: EndpointSecrets
@@ -29,13 +28,13 @@ export class EngineConnection {
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
-  /** Null once the server has asked a question, which a restart would ask again. */
+  /** Null once the server has prompted the user, because a restart would repeat the prompt. */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
   #retry: NodeJS.Timeout | null = null
   #lastLiveAt: string | null = null
-  readonly #stoodBefore: boolean
+  readonly #connectedBefore: boolean
   #lastError: AppError | null = null
   #answer: ((answers: readonly string[] | null) => void) | null = null
   #closed = false
@@ -44,69 +43,68 @@ export class EngineConnection {
     endpoint: Endpoint
     secrets: EndpointSecrets
     deps: LinkDeps
-    /** It led to an engine when the program ran before: that one may only be starting. */
-    stoodBefore?: boolean
+    /** The connection worked in an earlier run of Swarmdeck, so a failure may only mean that Docker is starting. */
+    connectedBefore?: boolean
   }) {
     this.#endpoint = options.endpoint
     this.#secrets = options.secrets
     this.#deps = options.deps
-    this.#stoodBefore = options.stoodBefore ?? false
+    this.#connectedBefore = options.connectedBefore ?? false
     this.#stopWatchingResume = options.deps.onResume?.(() => this.#resume())
   }
 
-  /** The link at this moment; a new object with each change. */
+  /** Replaced with a new object on every change. */
   get state(): LinkState {
     return this.#state
   }
 
-  /** Calls with each change of the state, not with the present one. Returns the unsubscribe. */
+  /** The listener is not called with the current state. Returns an unsubscribe function. */
   onState(listener: (state: LinkState) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** Begins to connect and keeps trying where that can help. Does nothing while it is connected or at it. */
+  /** Starts connecting and retries transient failures. Does nothing if already connected or connecting. */
   connect(): void {
     if (this.#state.state === 'idle' || this.#state.state === 'failed') this.retryNow()
   }
 
-  /** Tries again at once instead of waiting for the next attempt. */
   retryNow(): void {
     if (this.#closed || this.#link || this.#attempt) return
     this.#clearRetry()
-    void this.#try()
+    void this.#attemptConnection()
   }
 
-  /** Ends the link and stops trying; the state is idle again. */
+  /** Closes the connection, stops retrying and returns to `idle`. */
   async disconnect(): Promise<void> {
     this.#stop()
     this.#lastLiveAt = null
     this.#lastError = null
     this.#attempts = 0
-    if (this.#state.state !== 'idle') this.#become({ state: 'idle' })
+    if (this.#state.state !== 'idle') this.#setState({ state: 'idle' })
   }
 
-  /** The engine of a link that stands. @throws AppError link.lost, connection.notConnected (with the last error) */
+  /** @throws AppError link.lost or connection.notConnected, including the last error's message */
   engine(): Engine {
     if (this.#link) return this.#link.engine
-    throw this.#refusal()
+    throw this.#createNotConnectedError()
   }
 
   /**
-   * Connects where it is idle or has failed and waits for the engine, at most 10 s.
-   * A link that was lost a moment ago is waited for, too (5 s); later it refuses at once, so that nothing hangs.
-   * @throws AppError what made it fail; link.lost, timeout, connection.notConnected; cancelled by the signal
+   * Connects if idle or failed, and waits up to 10 s for the engine. If the connection was just lost, waits up
+   * to 5 s for it to recover. After that, rejects immediately so that callers do not hang.
+   * @throws AppError the connection error, link.lost, timeout, connection.notConnected or cancelled
    */
   ready(signal: AbortSignal): Promise<Engine> {
     return waitUntilReady(this, signal)
   }
 
-  /** Answers the question that the state `asking` shows; null gives up. Late answers to another question are ignored. */
+  /** Answers the prompt of the `asking` state; null cancels it. Answers to an earlier prompt are ignored. */
   answer(askId: string, answers: readonly string[] | null): void {
     if (this.#state.state === 'asking' && this.#state.askId === askId) this.#answer?.(answers)
   }
 
-  /** Ends the link for good. */
+  /** Closes the connection permanently. */
   async close(): Promise<void> {
     this.#closed = true
     this.#stopWatchingResume?.()
@@ -123,7 +121,7 @@ export class EngineConnection {
     this.retryNow()
   }
 
-  async #try(): Promise<void> {
+  async #attemptConnection(): Promise<void> {
     const attempt = new AbortController()
     this.#attempt = attempt
     this.#attemptStartedAt = Date.now()
@@ -131,20 +129,20 @@ export class EngineConnection {
     try {
       const link = await openLink(this.#endpoint, this.#secrets, this.#deps, {
         signal: attempt.signal,
-        onStep: (step) => attempt.signal.aborted || this.#trying(step),
+        onStep: (step) => attempt.signal.aborted || this.#reportStep(step),
         ask: (question) => this.#ask(question, attempt.signal),
       })
       if (attempt.signal.aborted) link.close()
-      else this.#connected(link)
+      else this.#handleConnected(link)
     } catch (error) {
       if (!attempt.signal.aborted)
-        this.#failed(
+        this.#handleFailure(
           error instanceof AppError ? error : new AppError('internal', String(error), { cause: error }),
         )
     }
   }
 
-  #connected(link: EngineLink): void {
+  #handleConnected(link: EngineLink): void {
     this.#attempt = null
     this.#attempts = 0
     this.#lastError = null
@@ -160,7 +158,7 @@ export class EngineConnection {
     const certificate = certificateUntil === null ? {} : { certificateUntil }
     const since = now()
     const show = (latencyMs: number | null): void =>
-      this.#become({
+      this.#setState({
         state: 'connected',
         since,
         via: link.via,
@@ -170,18 +168,18 @@ export class EngineConnection {
         ...certificate,
       })
     const lost = (error: AppError): void => {
-      if (this.#link === link) this.#lost(error)
+      if (this.#link === link) this.#handleLost(error)
     }
     link.onLost(lost)
-    let usual: number | null = null
+    let averageMs: number | null = null
     const stop = startHeartbeat(
       link,
       (latencyMs) => {
         this.#lastLiveAt = now()
         const shown = this.#state.state === 'connected' ? this.#state.latencyMs : null
-        usual = usual === null ? latencyMs : usual + (latencyMs - usual) / 4
-        const rounded = Math.round(usual * 10) / 10
-        // A figure that trembles is no news.
+        averageMs = averageMs === null ? latencyMs : averageMs + (latencyMs - averageMs) / 4
+        const rounded = Math.round(averageMs * 10) / 10
+        // Ignore small fluctuations in latency.
         if (shown === null || Math.abs(rounded - shown) > Math.max(1, shown / 4)) show(rounded)
       },
       lost,
@@ -192,28 +190,28 @@ export class EngineConnection {
     show(null)
   }
 
-  #lost(error: AppError): void {
-    this.#deps.log('warn', 'the link was lost', { to: addressOf(this.#endpoint), code: error.code })
+  #handleLost(error: AppError): void {
+    this.#deps.log('warn', 'connection lost', { to: addressOf(this.#endpoint), code: error.code })
     this.#dropLink(true)
-    this.#failed(error)
+    this.#handleFailure(error)
   }
 
-  #failed(cause: AppError): void {
+  #handleFailure(cause: AppError): void {
     const error = this.#deps.isOnline?.() === false ? attributeToOffline(cause, this.#endpoint) : cause
     this.#attempt = null
     this.#lastError = error
     if (this.#attempts > 0)
       this.#deps.log('info', 'could not connect', { to: addressOf(this.#endpoint), code: error.code })
     const lastLiveAt = this.#lastLiveAt
-    // A question that nobody answered is not asked again by itself: it may ring a phone each time.
+    // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
-    const retry = !isUnanswered && isWorthRetrying(error, this.#stoodBefore || lastLiveAt !== null)
+    const retry = !isUnanswered && isWorthRetrying(error, this.#connectedBefore || lastLiveAt !== null)
     const delay = backoffMs(Math.max(1, this.#attempts))
     if (retry) this.#retry = setTimeout(() => this.retryNow(), delay)
     const nextTryAt = retry ? new Date(Date.now() + delay).toISOString() : null
-    if (retry && lastLiveAt !== null) this.#reconnecting(nextTryAt, lastLiveAt, error)
+    if (retry && lastLiveAt !== null) this.#setReconnecting(nextTryAt, lastLiveAt, error)
     else
-      this.#become({
+      this.#setState({
         state: 'failed',
         since: this.#since('failed'),
         lastLiveAt,
@@ -222,32 +220,32 @@ export class EngineConnection {
       })
   }
 
-  #trying(step: string): void {
-    // Asked for again after it had given up: that is a new beginning, which callers may wait for.
+  #reportStep(step: string): void {
+    // A manual retry after giving up reports `connecting`, so that callers wait for it.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
-      this.#reconnecting(null, this.#lastLiveAt, this.#lastError)
-    else this.#become({ state: 'connecting', since: this.#since('connecting'), step })
+      this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
+    else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })
   }
 
-  #reconnecting(nextTryAt: string | null, lastLiveAt: string, error: AppError): void {
+  #setReconnecting(nextTryAt: string | null, lastLiveAt: string, error: AppError): void {
     const attempt = this.#attempts
     const since = this.#since('reconnecting')
-    this.#become({ state: 'reconnecting', since, lastLiveAt, attempt, nextTryAt, error: error.toData() })
+    this.#setState({ state: 'reconnecting', since, lastLiveAt, attempt, nextTryAt, error: error.toData() })
   }
 
-  #ask(question: Question, signal: AbortSignal): Promise<readonly string[] | null> {
+  #ask(question: AuthPrompt, signal: AbortSignal): Promise<readonly string[] | null> {
     this.#attemptStartedAt = null
     return new Promise((resolve) => {
       const finish = (answers: readonly string[] | null): void => {
         signal.removeEventListener('abort', giveUp)
         this.#answer = null
-        if (!signal.aborted) this.#trying('Checking the answers')
+        if (!signal.aborted) this.#reportStep('Checking the answers')
         resolve(answers)
       }
       const giveUp = (): void => finish(null)
       signal.addEventListener('abort', giveUp, { once: true })
       this.#answer = finish
-      this.#become({
+      this.#setState({
         state: 'asking',
         since: now(),
         askId: randomUUID(),
@@ -257,11 +255,11 @@ export class EngineConnection {
     })
   }
 
-  #refusal(): AppError {
+  #createNotConnectedError(): AppError {
     const last = this.#lastError ? ` ${this.#lastError.message}` : ''
     return this.#state.state === 'reconnecting'
-      ? new AppError('link.lost', `The link to ${addressOf(this.#endpoint)} is lost.${last}`)
-      : new AppError('connection.notConnected', `There is no link to ${addressOf(this.#endpoint)}.${last}`)
+      ? new AppError('link.lost', `The connection to ${addressOf(this.#endpoint)} was lost.${last}`)
+      : new AppError('connection.notConnected', `Not connected to ${addressOf(this.#endpoint)}.${last}`)
   }
 
   #stop(): void {
@@ -285,20 +283,20 @@ export class EngineConnection {
     this.#retry = null
   }
 
-  /** Since when it has been in this state: kept while only its facts change. */
+  /** Keeps the timestamp if only the details of the state change. */
   #since(state: 'connecting' | 'reconnecting' | 'failed'): string {
     return this.#state.state === state ? this.#state.since : now()
   }
 
-  #become(state: LinkState): void {
+  #setState(state: LinkState): void {
     if (isDeepStrictEqual(state, this.#state)) return
     this.#state = state
     for (const listener of this.#listeners) {
       try {
         listener(state)
       } catch (error) {
-        // A listener's fault must not stop the link.
-        this.#deps.log('error', 'a listener of the link failed', { error: String(error) })
+        // A failing listener must not break the connection.
+        this.#deps.log('error', 'connection state listener failed', { error: String(error) })
       }
     }
   }

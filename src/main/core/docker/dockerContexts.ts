@@ -1,31 +1,33 @@
-// The contexts of the docker command on this machine (~/.docker/contexts), as endpoints.
+// Reads the local Docker CLI contexts (~/.docker/contexts) as endpoints.
 import { createHash } from 'node:crypto'
 import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { endpoint as endpointSchema, type Endpoint } from '../../../shared/model/connection.ts'
-import { jsonOf } from '../platform/jsonOf.ts'
-import { sshTarget } from '../endpoints/endpoint.ts'
+import { tryParseJson } from '../platform/tryParseJson.ts'
+import { parseSshTarget } from '../endpoints/endpoint.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { configuredOptions, osLogin } from '../ssh/sshConfig.ts'
+import { configuredOptions, getOsUsername } from '../ssh/sshConfig.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
+type ContextDeps = Pick<LinkDeps, 'homeDir' | 'env'>
 
 const metaRecord = z.object({
   Name: z.string().min(1),
   Endpoints: z.object({ docker: z.object({ Host: z.string().min(1) }) }),
 })
 
-/** Every context that leads to an engine this app can reach: unix, npipe, ssh, and tcp with a CA. */
-export async function readDockerContexts(deps: Facts): Promise<Array<{ name: string; endpoint: Endpoint }>> {
+/** Returns only contexts with a supported transport: unix, npipe, ssh, or tcp with a CA. */
+export async function readDockerContexts(
+  deps: ContextDeps,
+): Promise<Array<{ name: string; endpoint: Endpoint }>> {
   const root = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'contexts')
   const ids = await readdir(join(root, 'meta')).catch(() => [])
   const found = await Promise.all(ids.map((id) => readContext(root, id, deps)))
   return found.filter((context) => context !== null).sort((a, b) => a.name.localeCompare(b.name))
 }
 
-/** Where DOCKER_HOST leads, by the rules of contexts; tcp takes its TLS files from DOCKER_CERT_PATH. Null without. */
-export async function readDockerHost(deps: Facts): Promise<Endpoint | null> {
+/** Returns null if DOCKER_HOST is unset or unsupported. For tcp, the TLS files come from DOCKER_CERT_PATH. */
+export async function readDockerHost(deps: ContextDeps): Promise<Endpoint | null> {
   const { DOCKER_HOST: address = '', DOCKER_CERT_PATH: certificates, DOCKER_CONFIG: config } = deps.env
   return endpointOf(address.trim(), certificates || (config ?? join(deps.homeDir, '.docker')), deps)
 }
@@ -33,26 +35,26 @@ export async function readDockerHost(deps: Facts): Promise<Endpoint | null> {
 async function readContext(
   root: string,
   id: string,
-  deps: Facts,
+  deps: ContextDeps,
 ): Promise<{ name: string; endpoint: Endpoint } | null> {
   const text = await readFile(join(root, 'meta', id, 'meta.json'), 'utf8').catch(() => '')
-  const meta = metaRecord.safeParse(jsonOf(text))
+  const meta = metaRecord.safeParse(tryParseJson(text))
   if (!meta.success) return null
   const { Name: name, Endpoints } = meta.data
   const endpoint = await endpointOf(Endpoints.docker.Host, join(root, 'tls', idOf(name), 'docker'), deps)
   return endpoint && { name, endpoint }
 }
 
-/** The endpoint of a DOCKER_HOST-like address. */
-async function endpointOf(address: string, tlsFolder: string, deps: Facts): Promise<Endpoint | null> {
+/** Parses an address in DOCKER_HOST format. */
+async function endpointOf(address: string, tlsFolder: string, deps: ContextDeps): Promise<Endpoint | null> {
   if (address.startsWith('unix://'))
-    return checked({ kind: 'local', socket: address.slice('unix://'.length) })
+    return validateEndpoint({ kind: 'local', socket: address.slice('unix://'.length) })
   if (address.startsWith('npipe://'))
-    return checked({ kind: 'local', socket: address.slice('npipe://'.length) })
+    return validateEndpoint({ kind: 'local', socket: address.slice('npipe://'.length) })
   if (address.startsWith('ssh://')) {
-    const { host, port, user, path } = sshTarget(address)
-    const [configured = osLogin(deps)] = (await configuredOptions(host, deps)).get('user') ?? []
-    return checked({
+    const { host, port, user, path } = parseSshTarget(address)
+    const [configured = getOsUsername(deps)] = (await configuredOptions(host, deps)).get('user') ?? []
+    return validateEndpoint({
       kind: 'ssh',
       host,
       port: port ?? 22,
@@ -64,9 +66,9 @@ async function endpointOf(address: string, tlsFolder: string, deps: Facts): Prom
   if (host === undefined) return null
   const [ca, cert, key] = [join(tlsFolder, 'ca.pem'), join(tlsFolder, 'cert.pem'), join(tlsFolder, 'key.pem')]
   const [hasCa, hasCert, hasKey] = await Promise.all([ca, cert, key].map(isReadable))
-  // Plain TCP gives anybody on the network root on that machine: it is not offered.
+  // Plain TCP is not supported: it gives anyone on the network root access to the server.
   if (!hasCa || hasCert !== hasKey) return null
-  return checked({
+  return validateEndpoint({
     kind: 'tls',
     host,
     ...(port ? { port: Number(port) } : {}),
@@ -84,7 +86,7 @@ const isReadable = (file: string): Promise<boolean> =>
 /** The folder of a context is the SHA-256 of its name. */
 const idOf = (name: string): string => createHash('sha256').update(name).digest('hex')
 
-function checked(value: unknown): Endpoint | null {
+function validateEndpoint(value: unknown): Endpoint | null {
   const parsed = endpointSchema.safeParse(value)
   return parsed.success ? parsed.data : null
 }

@@ -1,23 +1,23 @@
-// One request to the Engine API where dockerode's own methods cannot carry the query, the login or the signal.
+// Sends Docker API requests for which dockerode's methods cannot pass the query, credentials or abort signal.
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { jsonOf } from '../platform/jsonOf.ts'
-import { onceMore } from './onceMore.ts'
-import { swarmError } from './swarmError.ts'
+import { tryParseJson } from '../platform/tryParseJson.ts'
+import { retryOnce } from './retryOnce.ts'
+import { toSwarmError } from './swarmError.ts'
 import type { Engine } from './engine.ts'
 
 export interface EngineRequest {
   readonly method: 'GET' | 'POST' | 'DELETE'
-  /** Without the version; segments already encoded, as in `/services/web/update`. */
+  /** URL-encoded and without the version prefix, for example `/services/web/update`. */
   readonly path: string
   readonly query?: Readonly<Record<string, string | number>>
   readonly body?: unknown
   /** The value of X-Registry-Auth. Never logged. */
   readonly registryAuth?: string | undefined
-  /** What it is about, for the error's sentence, as in `service web`. */
+  /** Names the object in error messages, for example `service web`. */
   readonly about: string
 }
 
-/** Asks the engine and answers the parsed JSON. Errors: what `swarmError` makes of the engine's. */
+/** Returns the parsed JSON response. Errors are converted by `toSwarmError`. */
 export async function engineRequest(
   engine: Engine,
   request: EngineRequest,
@@ -26,19 +26,19 @@ export async function engineRequest(
   try {
     return await rawRequest(engine, request, signal)
   } catch (error) {
-    throw swarmError(error, request.about)
+    throw toSwarmError(error, request.about)
   }
 }
 
-/** The same, but rejects with the engine's error as it came. */
+/** Like engineRequest, but rejects with Docker's original error. */
 export async function rawRequest(
   engine: Engine,
   request: EngineRequest,
   signal: AbortSignal,
 ): Promise<unknown> {
   signal.throwIfAborted()
-  const ask = (): Promise<unknown> => dial(engine, request, signal)
-  return request.method === 'GET' ? onceMore(ask, signal) : ask()
+  const send = (): Promise<unknown> => dial(engine, request, signal)
+  return request.method === 'GET' ? retryOnce(send, signal) : send()
 }
 
 function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Promise<unknown> {
@@ -48,26 +48,26 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
       {
         method,
         path: `${path}?`,
-        // Without a body of its own, docker-modem would send these options as one; of an empty one it sends none.
+        // Without `_body`, docker-modem sends these options as the body. An empty `_body` sends nothing.
         options: { _query: query ?? {}, _body: body ?? {} },
         abortSignal: signal,
         statusCodes: { 200: true, 201: true, 204: true },
         ...(registryAuth === undefined ? {} : { authconfig: { base64: registryAuth } }),
       },
-      (error: unknown, answer: unknown) => {
-        if (error === null || error === undefined) resolve(answer)
+      (error: unknown, response: unknown) => {
+        if (error === null || error === undefined) resolve(response)
         else reject(error instanceof Error ? error : new Error('the request failed', { cause: error }))
       },
     )
   })
 }
 
-/** What the engine says line by line: each is JSON, all together are none, and docker-modem hands those on as bytes. */
-export const messagesIn = (answer: unknown): unknown[] =>
-  answer instanceof Uint8Array ? Buffer.from(answer).toString().split('\n').map(jsonOf) : [answer]
+/** Parses newline-delimited JSON, which docker-modem returns as bytes because it is not one JSON document. */
+export const parseJsonMessages = (response: unknown): unknown[] =>
+  response instanceof Uint8Array ? Buffer.from(response).toString().split('\n').map(tryParseJson) : [response]
 
-/** The engine's own words in an error of `rawRequest`. */
-export function engineWords(error: unknown): string {
+/** Extracts Docker's message from an error thrown by `rawRequest`. */
+export function getDockerMessage(error: unknown): string {
   if (typeof error === 'object' && error !== null && 'json' in error) {
     const { json } = error
     if (typeof json === 'object' && json !== null && 'message' in json && typeof json.message === 'string') {

@@ -1,4 +1,3 @@
-// When a link counts as dead, with short times and a link made of promises.
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { AppError } from '../../../shared/errors.ts'
 import { startHeartbeat } from './heartbeat.ts'
@@ -6,7 +5,7 @@ import { sleep, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-const timing = { everyMs: 10, silenceMs: 120, patienceMs: 600 }
+const timing = { intervalMs: 10, silenceMs: 120, timeoutMs: 600 }
 const untilAborted = (signal: AbortSignal): Promise<number> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('aborted'))))
 let stop = (): void => {}
@@ -15,21 +14,21 @@ afterEach(() => stop())
 function watch(link: { ping(signal: AbortSignal): Promise<number>; bytesRead(): number }) {
   const beats: number[] = []
   const dead = Promise.withResolvers<AppError>()
-  let over = false
+  let hasFailed = false
   stop = startHeartbeat(
     link,
     (ms) => beats.push(ms),
     (error) => {
-      over = true
+      hasFailed = true
       dead.resolve(error)
     },
     { timing },
   )
-  return { beats, dead: dead.promise, isOver: () => over }
+  return { beats, dead: dead.promise, isDead: () => hasFailed }
 }
 
-describe('a link', () => {
-  it('is checked at once after a wake, and dropped only if it is silent', async () => {
+describe('a connection', () => {
+  it('is checked immediately after a wake and dropped only if it does not respond', async () => {
     let resume = (): void => {}
     let isAlive = true
     const errors: AppError[] = []
@@ -39,7 +38,7 @@ describe('a link', () => {
       () => {},
       (error) => errors.push(error),
       {
-        timing: { ...timing, everyMs: 3_600_000 },
+        timing: { ...timing, intervalMs: 3_600_000 },
         onResume: (listener) => {
           resume = listener
           return () => (resume = () => {})
@@ -54,35 +53,35 @@ describe('a link', () => {
     resume()
     await expect.poll(() => errors, { timeout: 10_000 }).toMatchObject([{ code: 'link.lost' }])
   })
-  it('that answers lives, and tells its round trips', async () => {
-    const { beats, isOver } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
+  it('stays alive and reports its latency while it responds', async () => {
+    const { beats, isDead } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
     await sleep(100)
     expect(beats.length).toBeGreaterThan(1)
-    expect(isOver()).toBe(false)
+    expect(isDead()).toBe(false)
   })
-  it('that falls silent is lost', async () => {
+  it('is reported as lost when it stops responding', async () => {
     const { dead } = watch({ ping: untilAborted, bytesRead: () => 0 })
     expect(await dead).toMatchObject({ code: 'link.lost' })
   })
-  it('whose ping is late behind a big answer lives as long as bytes arrive', async () => {
+  it('survives a delayed ping while other data arrives', async () => {
     let bytes = 0
-    const { isOver, dead } = watch({ ping: untilAborted, bytesRead: () => (bytes += 1) })
+    const { isDead, dead } = watch({ ping: untilAborted, bytesRead: () => (bytes += 1) })
     await sleep(300)
-    expect(isOver()).toBe(false)
-    await dead // but not for ever
+    expect(isDead()).toBe(false)
+    await dead // The overall timeout still applies.
   })
-  it('whose engine refuses is lost with that reason', async () => {
+  it('is reported as lost with the error of the failed ping', async () => {
     const { dead } = watch({
       ping: () => Promise.reject(Object.assign(new Error('connect'), { code: 'ECONNREFUSED' })),
       bytesRead: () => 0,
     })
     expect(await dead).toMatchObject({ code: 'docker.notRunning' })
   })
-  it('is not asked any more once it was stopped', async () => {
+  it('is not pinged after the heartbeat stops', async () => {
     let pings = 0
-    const { isOver } = watch({ ping: (signal) => ((pings += 1), untilAborted(signal)), bytesRead: () => 0 })
+    const { isDead } = watch({ ping: (signal) => ((pings += 1), untilAborted(signal)), bytesRead: () => 0 })
     stop()
     await sleep(200)
-    expect([pings, isOver()]).toEqual([1, false])
+    expect([pings, isDead()]).toEqual([1, false])
   })
 })

@@ -1,4 +1,4 @@
-// Notices a dead link: pings an engine steadily, and calls it dead when neither an answer nor anything else arrives.
+// Pings Docker regularly and reports the connection as dead if neither a response nor any other data arrives.
 import { AppError } from '../../../shared/errors.ts'
 import type { EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
@@ -6,33 +6,36 @@ import { toAppError } from './toAppError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export interface HeartbeatTiming {
-  /** Between an answer and the next ping, in milliseconds. */
-  readonly everyMs: number
-  /** How long nothing at all may arrive while a ping is out. */
+  /** The delay between a response and the next ping. */
+  readonly intervalMs: number
+  /** The maximum time without any incoming data while a ping is pending. */
   readonly silenceMs: number
-  /** How long a ping may take while other bytes do arrive, as behind a big answer on a slow line. */
-  readonly patienceMs: number
+  /** The ping timeout while other data is arriving, such as a large response on a slow network. */
+  readonly timeoutMs: number
 }
 
-/** A cut cable is noticed within everyMs + silenceMs. */
-export const usualTiming: HeartbeatTiming = { everyMs: 2500, silenceMs: 4500, patienceMs: 30_000 }
+/** A dead connection is detected within intervalMs + silenceMs. */
+export const defaultHeartbeatTiming: HeartbeatTiming = {
+  intervalMs: 2500,
+  silenceMs: 4500,
+  timeoutMs: 30_000,
+}
 
 /** After a wake, a connection is probably dead, so it gets less time to answer. */
 const RESUME_SILENCE_MS = 2_000
 
 /**
- * Starts to ping.
- * @param onBeat each round trip in milliseconds
- * @param onDead once: the reason; nothing is called after it
+ * @param onBeat called with each round-trip time
+ * @param onDead called at most once; no callback follows it
  * @param options.onResume each resume triggers an extra ping
- * @returns stops it
+ * @returns a function that stops the heartbeat
  */
 export function startHeartbeat(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   onBeat: (latencyMs: number) => void,
   onDead: (error: AppError) => void,
   {
-    timing = usualTiming,
+    timing = defaultHeartbeatTiming,
     onResume,
   }: { readonly timing?: HeartbeatTiming; readonly onResume?: LinkDeps['onResume'] } = {},
 ): () => void {
@@ -44,33 +47,33 @@ export function startHeartbeat(
   const fail = (error: unknown): void => {
     if (stopped.signal.aborted) return
     stop()
-    onDead(toAppError(error, 'Asking whether the engine is there'))
+    onDead(toAppError(error, 'Pinging Docker'))
   }
   const unsubscribe = onResume?.(() => {
     const silenceMs = Math.min(timing.silenceMs, RESUME_SILENCE_MS)
-    pingWatched(link, stopped.signal, { ...timing, silenceMs }).catch(fail)
+    pingWithWatchdog(link, stopped.signal, { ...timing, silenceMs }).catch(fail)
   })
-  beat(link, onBeat, stopped.signal, timing).catch(fail)
+  runPingLoop(link, onBeat, stopped.signal, timing).catch(fail)
   return stop
 }
 
-async function beat(
+async function runPingLoop(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   onBeat: (latencyMs: number) => void,
   signal: AbortSignal,
   timing: HeartbeatTiming,
 ): Promise<void> {
-  await pingWatched(link, signal, timing) // opens the socket; the round trip is what the next one takes
+  await pingWithWatchdog(link, signal, timing) // Not measured, because it also opens the socket.
   while (!signal.aborted) {
-    const latencyMs = await pingWatched(link, signal, timing)
+    const latencyMs = await pingWithWatchdog(link, signal, timing)
     if (signal.aborted) return
     onBeat(latencyMs)
-    await pause(timing.everyMs, signal)
+    await pause(timing.intervalMs, signal)
   }
 }
 
-/** One ping that fails after too long a silence, not merely because its answer queues behind others. */
-async function pingWatched(
+/** Fails if no data arrives for too long, but tolerates a response that is queued behind other data. */
+async function pingWithWatchdog(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   signal: AbortSignal,
   timing: HeartbeatTiming,
@@ -78,23 +81,20 @@ async function pingWatched(
   const silent = new AbortController()
   const start = performance.now()
   let bytes = link.bytesRead()
-  let heard = start
-  const look = (): void => {
+  let lastDataAt = start
+  const check = (): void => {
     const now = performance.now()
     if (link.bytesRead() !== bytes) {
       bytes = link.bytesRead()
-      heard = now
+      lastDataAt = now
     }
-    if (now - heard >= timing.silenceMs || now - start >= timing.patienceMs)
+    if (now - lastDataAt >= timing.silenceMs || now - start >= timing.timeoutMs)
       silent.abort(
-        new AppError(
-          'link.lost',
-          `Nothing has been heard from the engine for ${Math.round((now - heard) / 1000)} s.`,
-        ),
+        new AppError('link.lost', `Docker has not responded for ${Math.round((now - lastDataAt) / 1000)} s.`),
       )
   }
   // A busy event loop runs timers before it reads: setImmediate lets what has arrived be counted first.
-  const timer = setInterval(() => setImmediate(look), Math.min(500, timing.silenceMs / 4))
+  const timer = setInterval(() => setImmediate(check), Math.min(500, timing.silenceMs / 4))
   try {
     return await link.ping(AbortSignal.any([signal, silent.signal]))
   } catch (error) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { familiarImage, parseImage } from './imageReference.ts'
+import { toFamiliarImage, parseImage } from './imageReference.ts'
 
 const digest = `sha256:${'a'.repeat(64)}`
 
@@ -14,11 +14,11 @@ test.each([
   [`ubuntu@${digest}`, `ubuntu@${digest}`],
   ['a'.repeat(64), 'a'.repeat(64)],
   [`ubuntu:22.04@${digest}`, `ubuntu:22.04@${digest}`],
-])('%s is written as docker writes it: %s', (given, familiar) => {
-  expect(familiarImage(given)).toBe(familiar)
+])('normalizes %s to %s', (given, familiar) => {
+  expect(toFamiliarImage(given)).toBe(familiar)
 })
 
-test('takes a reference apart', () => {
+test('parses a reference', () => {
   expect(parseImage('nginx')).toEqual({
     registry: 'docker.io',
     path: 'library/nginx',

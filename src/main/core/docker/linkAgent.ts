@@ -1,4 +1,4 @@
-// The http.Agent that carries the Engine API over a link: kept-alive sockets from a dialler of its own.
+// A keep-alive http.Agent for the Docker API that gets its sockets from a custom dial function.
 import http from 'node:http'
 import type { Duplex } from 'node:stream'
 import { inspect } from 'node:util'
@@ -6,62 +6,62 @@ import { AppError } from '../../../shared/errors.ts'
 
 declare module 'node:http' {
   interface Agent {
-    /** Given each request that names this agent. Not among Node's types. */
+    /** Called for every request that uses this agent. Missing from Node's types. */
     addRequest(request: http.ClientRequest, options: object): void
   }
 }
 
-/** Gives a socket at once; it may connect later. */
+/** Must return a socket synchronously. The socket may connect later. */
 export type Dial = () => Duplex
 
-const lookEveryMs = 200
-/** How long a request may wait for one of a limited number of sockets. */
-const longestWaitMs = 8000
-/** So many of a limited number of sockets are never given to terminals. */
-const leftForRequests = 2
+const QUEUE_CHECK_INTERVAL_MS = 200
+/** How long a request may wait for a free socket. */
+const MAX_QUEUE_WAIT_MS = 8000
+/** Terminals can never take these sockets. */
+const RESERVED_REQUEST_SOCKETS = 2
 
 /**
- * Sockets come from `dial` whatever host a request names. Because the dialler answers at once, Node's own
- * `maxSockets` counts them truly: requests over the limit wait for a free socket, 8 s at most.
+ * All sockets come from `dial`, regardless of the request's host. Because `dial` is synchronous, Node enforces
+ * `maxSockets` correctly: requests over the limit wait up to 8 s for a free socket.
  */
 export class LinkAgent extends http.Agent {
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
-  readonly #looking: NodeJS.Timeout | null
-  /** Upgraded, as a terminal's are: theirs until they end, and no longer among `sockets`. */
-  readonly #held = new Set<Duplex>()
-  readonly #underway = new Set<http.ClientRequest>()
-  /** Those that change nothing and have no answer yet. */
-  readonly #questions = new Set<http.ClientRequest>()
+  readonly #queueTimer: NodeJS.Timeout | null
+  /** Upgraded sockets, such as those of terminals. Node no longer lists them in `sockets`. */
+  readonly #upgradedSockets = new Set<Duplex>()
+  readonly #activeRequests = new Set<http.ClientRequest>()
+  /** GET and HEAD requests that have no response yet. */
+  readonly #pendingReads = new Set<http.ClientRequest>()
 
   constructor(dial: Dial, maxSockets = Infinity) {
     super({ keepAlive: true, maxSockets, maxFreeSockets: 8, scheduling: 'lifo' })
     this.#dial = dial
-    this.#looking = Number.isFinite(maxSockets)
-      ? setInterval(() => this.#endWaits(), lookEveryMs).unref()
+    this.#queueTimer = Number.isFinite(maxSockets)
+      ? setInterval(() => this.#expireQueuedRequests(), QUEUE_CHECK_INTERVAL_MS).unref()
       : null
   }
 
-  /** Whether a request, a stream or a terminal is under way. */
+  /** Whether a request, stream or terminal is active. */
   get inUse(): boolean {
-    return this.#held.size > 0 || Object.keys(this.sockets).length > 0
+    return this.#upgradedSockets.size > 0 || Object.keys(this.sockets).length > 0
   }
 
-  /** Whether a terminal can have a socket for itself and leaves enough for requests. */
-  get hasRoom(): boolean {
-    return this.maxSockets > leftForRequests
+  /** Whether a terminal can take a socket and still leave enough for requests. */
+  get hasCapacity(): boolean {
+    return this.maxSockets > RESERVED_REQUEST_SOCKETS
   }
 
-  // docker-modem waits for the end of an answer and for nothing else: one that breaks off has to fail its request.
+  // docker-modem only waits for a response to end, so a truncated response must fail the request explicitly.
   override addRequest(request: http.ClientRequest, options: object): void {
-    this.#underway.add(request)
-    if (request.method === 'GET' || request.method === 'HEAD') this.#questions.add(request)
+    this.#activeRequests.add(request)
+    if (request.method === 'GET' || request.method === 'HEAD') this.#pendingReads.add(request)
     request.once('close', () => {
-      this.#underway.delete(request)
-      this.#questions.delete(request)
+      this.#activeRequests.delete(request)
+      this.#pendingReads.delete(request)
     })
     request.once('response', (response) => {
-      this.#questions.delete(request)
+      this.#pendingReads.delete(request)
       response.once('error', (error) => {
         if (request.listenerCount('error') > 0) request.emit('error', error)
       })
@@ -71,78 +71,80 @@ export class LinkAgent extends http.Agent {
 
   override createConnection(): Duplex {
     const socket = this.#dial()
-    // Between the end of an answer and its return to the pool Node does not listen to it: an abort just then would be uncaught.
+    // Node has no error listener between the end of a response and the socket's return to the pool, so an
+    // abort in that window would be an uncaught exception.
     socket.on('error', () => {})
-    // Node forgets a socket that was upgraded, and would open another in its place.
-    socket.once('agentRemove', () => this.#hold(socket))
+    // Node stops counting an upgraded socket and would open another one beyond the limit.
+    socket.once('agentRemove', () => this.#trackUpgraded(socket))
     return socket
   }
 
-  #hold(socket: Duplex): void {
+  #trackUpgraded(socket: Duplex): void {
     if (socket.destroyed) return
-    this.#held.add(socket)
+    this.#upgradedSockets.add(socket)
     this.maxSockets -= 1
     socket.once('close', () => {
-      this.#held.delete(socket)
+      this.#upgradedSockets.delete(socket)
       this.maxSockets += 1
     })
   }
 
-  /** As EngineLink.setSilent. A terminal's stream emits `silent` with the same word. */
+  /** See EngineLink.setSilent. Terminal streams emit a `silent` event with the same value. */
   setSilent(isSilent: boolean): void {
-    if (isSilent) for (const request of this.#questions) request.destroy(lost())
-    for (const socket of this.#held) socket.emit('silent', isSilent)
+    if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
+    for (const socket of this.#upgradedSockets) socket.emit('silent', isSilent)
   }
 
   endRequests(reason: AppError): void {
-    for (const request of this.#underway) request.destroy(reason)
+    for (const request of this.#activeRequests) request.destroy(reason)
   }
 
-  // An engine closes what was not used for five minutes. Over SSH only its half of the connection ends by itself.
+  // Docker closes sockets after five idle minutes. Over SSH that only half-closes the channel.
   override keepSocketAlive(socket: Duplex): void {
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)
   }
 
-  // An engine that was started again has closed every kept connection: the first that shows it tells of all, or each of them
-  // would break one more question.
+  // A Docker restart closes all pooled sockets. Drop the whole pool on the first reset, or each stale socket
+  // would fail another request.
   override reuseSocket(socket: Duplex, request: http.ClientRequest): void {
     socket.off('end', destroyThis)
     super.reuseSocket(socket, request)
     request.once('error', (error) => {
       if (!('code' in error && (error.code === 'ECONNRESET' || error.code === 'EPIPE'))) return
-      for (const kept of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? [])) kept.destroy()
+      for (const pooled of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? []))
+        pooled.destroy()
     })
   }
 
   override destroy(): void {
-    if (this.#looking) clearInterval(this.#looking)
-    for (const request of this.#queued()) end(request, lost())
+    if (this.#queueTimer) clearInterval(this.#queueTimer)
+    for (const request of this.#queued()) failRequest(request, createClosedError())
     super.destroy()
-    for (const socket of this.#held) socket.destroy()
+    for (const socket of this.#upgradedSockets) socket.destroy()
   }
 
-  // docker-modem inspects its options to any depth on every request, which would walk through the whole SSH client.
+  // docker-modem deeply inspects its options on every request, which would traverse the whole SSH client.
   [inspect.custom](): string {
     return 'LinkAgent {}'
   }
 
-  /** Node leaves a queued request alone even when it was aborted: nobody would ever hear of it. */
-  #endWaits(): void {
+  /** Node does not fail a queued request even if it is aborted, so the caller would wait forever. */
+  #expireQueuedRequests(): void {
     const now = performance.now()
     for (const request of this.#queued()) {
       const since = this.#waitingSince.get(request) ?? now
       this.#waitingSince.set(request, since)
-      const given = request.destroyed
-      if (!given && now - since < longestWaitMs) continue
+      const isAborted = request.destroyed
+      if (!isAborted && now - since < MAX_QUEUE_WAIT_MS) continue
       for (const waiting of Object.values(this.requests)) {
         const at = waiting?.indexOf(request) ?? -1
         if (at >= 0) waiting?.splice(at, 1)
       }
-      const busy = `All ${this.maxSockets} channels of this link have been busy for ${longestWaitMs / 1000} s.`
-      end(
+      const busy = `All ${this.maxSockets} channels of this connection have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
+      failRequest(
         request,
-        given
+        isAborted
           ? new DOMException('The operation was aborted.', 'AbortError')
           : new AppError('timeout', busy, { hint: busyHint }),
       )
@@ -154,16 +156,16 @@ export class LinkAgent extends http.Agent {
   }
 }
 
-const lost = (): AppError => new AppError('link.lost', 'The link was closed.')
+const createClosedError = (): AppError => new AppError('link.lost', 'The connection was closed.')
 
 function destroyThis(this: Duplex): void {
   this.destroy()
 }
 
 const busyHint =
-  'Close a log or another live view, or allow stream-local forwarding in sshd_config there: it has no such limit.'
+  'Close a log or another live view. To remove the limit, allow stream-local forwarding in sshd_config on the server.'
 
-function end(request: http.ClientRequest, error: Error): void {
+function failRequest(request: http.ClientRequest, error: Error): void {
   request.destroy()
   request.emit('error', error)
   request.emit('close')

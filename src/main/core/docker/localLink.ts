@@ -1,16 +1,16 @@
-// The link to an engine on this machine: a unix socket or a Windows named pipe.
+// Connects to Docker on this computer through a Unix socket or a Windows named pipe.
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
 import { findProgram } from '../platform/processes.ts'
-import { linkOver, type EngineLink } from './engineLink.ts'
+import { createEngineLink, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { socketCount } from './socketCount.ts'
+import { createSocketTracker } from './socketTracker.ts'
 
 /**
- * @param path of the socket, as in /var/run/docker.sock or //./pipe/docker_engine
+ * @param path for example /var/run/docker.sock or //./pipe/docker_engine
  * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.notAnEngine, docker.tooOld, docker.tooNew
  */
 export async function openLocal(
@@ -19,14 +19,14 @@ export async function openLocal(
   signal: AbortSignal,
   via: LinkVia = 'socket',
 ): Promise<EngineLink> {
-  const sockets = socketCount()
+  const sockets = createSocketTracker()
   try {
-    return await linkOver(
+    return await createEngineLink(
       {
         via,
         dial: () => sockets.add(net.connect({ path })),
         bytesRead: sockets.bytesRead,
-        onLost: () => {}, // a local socket has no connection of its own to lose: the ping notices
+        onLost: () => {}, // There is no underlying connection; the heartbeat detects failures.
         close: sockets.destroyAll,
       },
       signal,
@@ -34,44 +34,53 @@ export async function openLocal(
   } catch (error) {
     sockets.destroyAll()
     if (error instanceof AppError || signal.aborted) throw error
-    throw await socketFailure(error, path, deps)
+    throw await toSocketError(error, path, deps)
   }
 }
 
-async function socketFailure(
+async function toSocketError(
   cause: unknown,
   path: string,
   deps: Pick<LinkDeps, 'env' | 'platform'>,
 ): Promise<AppError> {
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'EACCES' || code === 'EPERM')
-    return new AppError('docker.permission', `This account may not use the socket ${path}.`, { cause })
+    return new AppError(
+      'docker.permission',
+      `Your account does not have permission to use the socket ${path}.`,
+      { cause },
+    )
   if (code === 'ENOENT')
-    return isInstalled(deps)
-      ? new AppError('docker.notRunning', `There is no socket at ${path}: the engine is not running.`, {
+    return isDockerInstalled(deps)
+      ? new AppError('docker.notRunning', `Docker is not running: there is no socket at ${path}.`, {
           cause,
         })
-      : new AppError('docker.notFound', `There is no Docker engine on this machine: no socket at ${path}.`, {
-          cause,
-        })
+      : new AppError(
+          'docker.notFound',
+          `Docker was not found on this computer: there is no socket at ${path}.`,
+          {
+            cause,
+          },
+        )
   if (code === 'ECONNREFUSED' || code === 'ENOTSOCK') {
     const isSocket = await stat(path).then(
-      (facts) => facts.isSocket(),
+      (stats) => stats.isSocket(),
       () => false,
     )
     return isSocket
-      ? new AppError('docker.notRunning', `Nobody listens at ${path}: the engine is not running.`, { cause })
+      ? new AppError('docker.notRunning', `Docker is not running: nothing is listening on ${path}.`, {
+          cause,
+        })
       : new AppError('docker.notAnEngine', `${path} is not a socket.`, { cause })
   }
   return new AppError(
     'docker.notAnEngine',
-    `What listens at ${path} does not answer as a Docker engine does.`,
+    `The process listening on ${path} did not return a Docker API response.`,
     {
       cause,
     },
   )
 }
 
-/** Whether the engine's program is in the search path. */
-const isInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
+const isDockerInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
   ['dockerd', 'docker'].some((name) => findProgram(name, deps) !== null || existsSync(`/usr/sbin/${name}`))

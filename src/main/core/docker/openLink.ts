@@ -1,20 +1,19 @@
-// Opens the link that an endpoint asks for, within one time limit.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshEndpoint } from '../../../shared/model/connection.ts'
-import { withinAttempt, type AttemptOptions } from './attempt.ts'
+import { runAttempt, type AttemptOptions } from './attempt.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { EngineLink } from './engineLink.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openLocal } from './localLink.ts'
-import { openSsh } from './sshAgent.ts'
+import { openSsh } from './engineOverSsh.ts'
 import { SshLink } from './sshLink.ts'
 import { openTls } from './tlsLink.ts'
 
 /**
- * Opens a link: connects, proves who we are, finds the engine, agrees on an API version.
- * Takes at most 9 s, not counting the time in which the user answers questions.
- * @throws AppError whatever went wrong, or `timeout`; the signal's reason where the caller gave up
+ * Connects, authenticates, locates the engine and negotiates the API version.
+ * Takes at most 9 s, not counting the time the user spends answering prompts.
+ * @throws AppError the underlying failure or `timeout`; the signal's reason if the caller aborted
  */
 export async function openLink(
   endpoint: Endpoint,
@@ -22,19 +21,19 @@ export async function openLink(
   deps: LinkDeps,
   options: AttemptOptions,
 ): Promise<EngineLink> {
-  return withinAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
+  return runAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
     open(endpoint, secrets, deps, attempt),
   )
 }
 
-/** Opens SSH alone, on the same terms, for a machine that may have no engine. @throws AppError ssh.*, timeout */
+/** Like openLink, but opens only SSH, for a server that may not have Docker. @throws AppError ssh.*, timeout */
 export function openSshLink(
   endpoint: SshEndpoint,
   secrets: EndpointSecrets,
   deps: LinkDeps,
   options: AttemptOptions,
 ): Promise<SshLink> {
-  return withinAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
+  return runAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
     SshLink.open(endpoint, secrets, deps, attempt),
   )
 }
@@ -53,14 +52,14 @@ async function open(
     case 'ssh':
       return openSsh(endpoint, secrets, deps, attempt)
     case 'demo': {
-      // A thousand services take a busy machine longer than an attempt may last.
-      const demo = await attempt.unhurried(() =>
+      // On a busy computer, simulating a thousand services can exceed the attempt timeout.
+      const demo = await attempt.withTimeoutPaused(() =>
         deps.startDemo({ nodes: endpoint.nodes, services: endpoint.services }),
       )
       const stop = (): void =>
         void demo
           .close()
-          .catch((error: unknown) => deps.log('warn', 'the demo did not stop', { error: String(error) }))
+          .catch((error: unknown) => deps.log('warn', 'failed to stop the demo', { error: String(error) }))
       try {
         const link = await openLocal(demo.socketPath, deps, attempt.signal, 'demo')
         return {

@@ -1,18 +1,17 @@
-// What engines, SSH and the system throw, and what the user gets to see of it.
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
 import { toAppError } from './toAppError.ts'
 
-const refusal = (statusCode: number, message: string): Error =>
+const apiError = (statusCode: number, message: string): Error =>
   Object.assign(new Error(`(HTTP code ${statusCode}) unexpected - ${message} `), {
     statusCode,
     reason: 'x',
     json: { message },
   })
-const system = (code: string, message = code): Error => Object.assign(new Error(message), { code })
+const systemError = (code: string, message = code): Error => Object.assign(new Error(message), { code })
 
-describe('an answer of the engine', () => {
+describe('a Docker API error', () => {
   it.each([
     [404, 'service web not found', 'engine.notFound'],
     [409, 'name conflicts with an existing object', 'engine.conflict'],
@@ -44,36 +43,36 @@ describe('an answer of the engine', () => {
     [400, 'client version 1.40 is too old. Minimum supported API version is 1.44', 'docker.tooNew'],
     [400, 'client version 1.52 is too new. Maximum supported API version is 1.41', 'docker.tooOld'],
   ])('%d %s is %s', (status, text, code) => {
-    const error = toAppError(refusal(status, text), 'Scaling web')
+    const error = toAppError(apiError(status, text), 'Scaling web')
     expect(error).toMatchObject({ code, details: { status } })
     expect(error.message.startsWith(`Scaling web: ${text}`)).toBe(true)
-    // Where a stream was asked for, the modem parses no answer.
-    const ofStream = Object.assign(refusal(status, text), { json: null, reason: undefined })
-    expect(toAppError(ofStream, 'Scaling web')).toMatchObject({ code, message: error.message })
+    // docker-modem does not parse the response of a stream request.
+    const streamError = Object.assign(apiError(status, text), { json: null, reason: undefined })
+    expect(toAppError(streamError, 'Scaling web')).toMatchObject({ code, message: error.message })
   })
-  it('that forbids something is final, and says where it may be allowed', () => {
-    const error = toAppError(refusal(403, 'forbidden by administrative rules'), 'Creating the network')
+  it('with status 403 is not retryable and mentions socket proxies', () => {
+    const error = toAppError(apiError(403, 'forbidden by administrative rules'), 'Creating the network')
     expect(error).toMatchObject({ code: 'engine.invalid', retryable: false })
     expect(error.hint).toContain('socket proxy')
   })
-  it('without a message keeps what there is', () => {
+  it('without a message falls back to the status code', () => {
     expect(toAppError({ statusCode: 502, reason: null, json: 'gateway' }, 'Reading nodes').message).toBe(
       'Reading nodes: HTTP status 502.',
     )
   })
 })
 
-describe('a failure on the way', () => {
+describe('a transport error', () => {
   it.each([
-    [system('ECONNRESET', 'socket hang up'), 'link.lost'],
+    [systemError('ECONNRESET', 'socket hang up'), 'link.lost'],
     [new Error('Not connected'), 'link.lost'],
     [new Error('(SSH) Channel open failure: open failed'), 'link.lost'],
     [new CommandEnded(0, ''), 'link.lost'],
     [new CommandEnded(1, 'error while Copy (stream to stdout): connection reset by peer'), 'link.lost'],
-    [system('ECONNREFUSED'), 'docker.notRunning'],
+    [systemError('ECONNREFUSED'), 'docker.notRunning'],
     [new CommandEnded(1, 'Cannot connect to the Docker daemon'), 'docker.notRunning'],
-    [system('EACCES'), 'docker.permission'],
-    [system('HPE_INVALID_CONSTANT'), 'docker.notAnEngine'],
+    [systemError('EACCES'), 'docker.permission'],
+    [systemError('HPE_INVALID_CONSTANT'), 'docker.notAnEngine'],
     [new DOMException('stop', 'AbortError'), 'cancelled'],
     [new DOMException('late', 'TimeoutError'), 'timeout'],
     [new Error('what'), 'internal'],
@@ -81,9 +80,9 @@ describe('a failure on the way', () => {
   ])('%s is %s', (thrown, code) => {
     expect(toAppError(thrown, 'Reading nodes').code).toBe(code)
   })
-  it('that was named already stays as it is, also where it comes wrapped', () => {
-    const named = new AppError('ssh.unreachable', 'x')
-    expect(toAppError(named, 'y')).toBe(named)
-    expect(toAppError(new Error('wrapped', { cause: named }), 'y')).toBe(named)
+  it('is returned unchanged if it is an AppError, even a wrapped one', () => {
+    const appError = new AppError('ssh.unreachable', 'x')
+    expect(toAppError(appError, 'y')).toBe(appError)
+    expect(toAppError(new Error('wrapped', { cause: appError }), 'y')).toBe(appError)
   })
 })

@@ -1,4 +1,4 @@
-// Which links are waited for, with a clock of the test's own.
+/** A placeholder that never receives a request. */
 import Dockerode from 'dockerode'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
@@ -6,16 +6,14 @@ import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Engine } from './engine.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
-/** Never asked anything here. */
 const engine: Engine = { docker: new Dockerode(), apiVersion: '1.51', engineVersion: '28.5.1' }
 const never = new AbortController().signal
-const lost = new AppError('link.lost', 'The link to node1 is lost.')
+const lost = new AppError('link.lost', 'The connection to node1 was lost.')
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-/** A link that is what the test says it is. */
-function link(state: LinkState) {
+function createFakeConnection(state: LinkState) {
   const listeners = new Set<(state: LinkState) => void>()
   return {
     state,
@@ -53,38 +51,40 @@ const reconnecting = (since: string, attempt = 1): LinkState => ({
   error: lost.toData(),
 })
 
-it('whoever asks just after an engine was restarted gets it, not an error', async () => {
-  const here = link(reconnecting(ago(200)))
-  const asked = waitUntilReady(here, never)
+it('waits for the connection to recover after a Docker restart', async () => {
+  const connection = createFakeConnection(reconnecting(ago(200)))
+  const result = waitUntilReady(connection, never)
   await vi.advanceTimersByTimeAsync(1500)
-  here.become(reconnecting(here.state.state === 'reconnecting' ? here.state.since : '', 2))
+  connection.become(reconnecting(connection.state.state === 'reconnecting' ? connection.state.since : '', 2))
   await vi.advanceTimersByTimeAsync(1500)
-  here.become(connected())
-  expect(await asked).toBe(engine)
-  expect(here.listeners.size).toBe(0)
+  connection.become(connected())
+  expect(await result).toBe(engine)
+  expect(connection.listeners.size).toBe(0)
 })
 
-it('a link that stays away is refused five seconds after its loss, whenever it was asked', async () => {
-  const here = link(reconnecting(ago(3000)))
-  const asked = expect(waitUntilReady(here, never)).rejects.toBe(lost)
+it('rejects five seconds after the connection was lost, regardless of when it was called', async () => {
+  const connection = createFakeConnection(reconnecting(ago(3000)))
+  const result = expect(waitUntilReady(connection, never)).rejects.toBe(lost)
   await vi.advanceTimersByTimeAsync(1900)
-  expect(here.listeners.size).toBe(1)
+  expect(connection.listeners.size).toBe(1)
   await vi.advanceTimersByTimeAsync(200)
-  await asked
-  expect(here.listeners.size).toBe(0)
+  await result
+  expect(connection.listeners.size).toBe(0)
 })
 
-it('a link that has been away for longer is refused at once', async () => {
-  const here = link(reconnecting(ago(60_000)))
-  await expect(waitUntilReady(here, never)).rejects.toBe(lost)
-  expect(here.connect).not.toHaveBeenCalled()
+it('rejects immediately if the grace period has passed', async () => {
+  const connection = createFakeConnection(reconnecting(ago(60_000)))
+  await expect(waitUntilReady(connection, never)).rejects.toBe(lost)
+  expect(connection.connect).not.toHaveBeenCalled()
 })
 
-it('whoever no longer wants it is not kept waiting', async () => {
-  const here = link(reconnecting(ago(0)))
-  const gone = new AbortController()
-  const asked = expect(waitUntilReady(here, gone.signal)).rejects.toMatchObject({ code: 'cancelled' })
-  gone.abort()
-  await asked
+it('stops waiting when the signal aborts', async () => {
+  const connection = createFakeConnection(reconnecting(ago(0)))
+  const controller = new AbortController()
+  const result = expect(waitUntilReady(connection, controller.signal)).rejects.toMatchObject({
+    code: 'cancelled',
+  })
+  controller.abort()
+  await result
   expect(vi.getTimerCount()).toBe(0)
 })

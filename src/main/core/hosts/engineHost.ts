@@ -1,4 +1,3 @@
-// This very machine: /bin/sh here, and the engine behind its socket. Also engines that come without a shell.
 import { once } from 'node:events'
 import net from 'node:net'
 import { hostname, release } from 'node:os'
@@ -8,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
-import { askJson } from '../docker/ask.ts'
+import { requestJson } from '../docker/readRequests.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -16,36 +15,41 @@ import { openLink } from '../docker/openLink.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
 import type { ShellCommand } from './shellCommand.ts'
-import { shellOver, type Running } from './shellOver.ts'
-import { StandingEngine } from './standingEngine.ts'
-import { terminalHere } from './localTerminal.ts'
-import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
+import { createShell, type RunningCommand } from './createShell.ts'
+import { CachedEngine } from './cachedEngine.ts'
+import { openLocalTerminal } from './localTerminal.ts'
+import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
 
 const INFO_TIMEOUT_MS = 5000
 const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
 
-/** An engine by any endpoint, and a shell where there is one. */
+/** A host that is not reached over SSH. Only a local endpoint provides a shell, using this computer's /bin/sh. */
 export class EngineHost implements Host {
   readonly address: string
   readonly #shell: Shell | AppError
-  readonly #engine: StandingEngine
+  readonly #engine: CachedEngine
   readonly #env: LinkDeps['env']
   /** Whether the engine runs directly on this computer; null until it has responded. */
   #isNode: boolean | null
   #closed = false
 
-  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: LinkDeps, wrong: WrongPasswords) {
+  constructor(
+    endpoint: Endpoint,
+    secrets: EndpointSecrets,
+    deps: LinkDeps,
+    rejectedPasswords: RejectedPasswords,
+  ) {
     this.address = hostAddress(endpoint)
     this.#env = deps.env
     this.#isNode = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
-    this.#engine = new StandingEngine((signal) =>
+    this.#engine = new CachedEngine((signal) =>
       openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
     )
     if (endpoint.kind === 'local' && deps.platform !== 'win32')
-      this.#shell = shellOver(
+      this.#shell = createShell(
         hostname(),
-        (command, signal) => startHere(command, signal, deps.env),
-        new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), wrong),
+        (command, signal) => startLocalCommand(command, signal, deps.env),
+        new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), rejectedPasswords),
       )
     else this.#shell = new AppError('host.noShell', `Commands cannot be run over ${this.address}.`)
   }
@@ -55,19 +59,23 @@ export class EngineHost implements Host {
     if (await this.#runsEngine(signal)) return shell
     throw new AppError(
       'host.noShell',
-      `The engine at ${this.address} runs in a virtual machine or on another host.`,
+      `Docker at ${this.address} runs in a virtual machine or on another host.`,
       {
         hint: 'This needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
       },
     )
   }
 
-  /** A local socket may lead into a VM, as with Docker Desktop, whose files, addresses and process IDs are not those here. */
+  /** A local socket may lead into a VM, as with Docker Desktop, which has its own files, addresses and PIDs. */
   async #runsEngine(signal: AbortSignal): Promise<boolean> {
     if (this.#isNode !== null) return this.#isNode
     const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
     try {
-      const response = await askJson(await this.engine(limit), { path: '/info', about: 'the engine' }, limit)
+      const response = await requestJson(
+        await this.engine(limit),
+        { path: '/info', about: 'system information' },
+        limit,
+      )
       const { Name, KernelVersion } = engineInfo.parse(response)
       this.#isNode = Name === hostname() && KernelVersion === release()
       return this.#isNode
@@ -80,19 +88,19 @@ export class EngineHost implements Host {
 
   async clientShell(signal: AbortSignal): Promise<Shell> {
     signal.throwIfAborted()
-    if (this.#closed) throw gone()
+    if (this.#closed) throw createClosedError()
     if (this.#shell instanceof AppError) throw this.#shell
     return this.#shell
   }
 
   async engine(signal: AbortSignal): Promise<Engine> {
-    if (this.#closed) throw gone()
+    if (this.#closed) throw createClosedError()
     return this.#engine.get(signal)
   }
 
-  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+  async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
     await this.shell(signal)
-    return terminalHere(words, size, this.#env)
+    return openLocalTerminal(argv, size, this.#env)
   }
 
   async listen(
@@ -103,19 +111,19 @@ export class EngineHost implements Host {
     if (!(await this.#runsEngine(signal)))
       throw new AppError(
         'ssh.forwardRefused',
-        `${this.address} is not reached over SSH: it has no way back to here.`,
+        `${this.address} is not connected over SSH, so it cannot forward a port to this computer.`,
       )
     const server = net.createServer(onConnection).listen(port, '127.0.0.1')
     try {
       await once(server, 'listening')
     } catch (cause) {
-      throw new AppError('ssh.forwardRefused', `Port ${port} of this machine is taken.`, { cause })
+      throw new AppError('ssh.forwardRefused', `Port ${port} is already in use on this computer.`, { cause })
     }
     return () => void server.close()
   }
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    // Containers of this machine have addresses here only where Docker runs on it itself.
+    // Container addresses are reachable only if Docker runs directly on this computer.
     await this.shell(signal)
     const socket = net.connect({ host: address, port })
     try {
@@ -124,35 +132,39 @@ export class EngineHost implements Host {
     } catch (cause) {
       socket.destroy()
       if (signal.aborted) throw cause
-      throw new AppError('port.closed', `Nothing answers on port ${port}.`, { cause })
+      throw new AppError('port.closed', `Nothing is listening on port ${port}.`, { cause })
     }
   }
 
   async leave(): Promise<void> {
     this.#closed = true
-    await this.#engine.leave()
+    await this.#engine.drain()
   }
 
   async close(): Promise<void> {
     this.#closed = true
-    this.#engine.close(gone())
+    this.#engine.close(createClosedError())
   }
 }
 
-const gone = (): AppError => new AppError('cancelled', 'The link to the machine was closed.')
+const createClosedError = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')
 
-async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<Running> {
+async function startLocalCommand(
+  command: ShellCommand,
+  signal: AbortSignal,
+  env: LinkDeps['env'],
+): Promise<RunningCommand> {
   signal.throwIfAborted()
-  const child = startProcess(['/bin/sh', ...command.words], { env })
-  let over = false
+  const child = startProcess(['/bin/sh', ...command.args], { env })
+  let hasExited = false
   const status = new Promise<number | null>((resolve) => child.once('exit', resolve))
   const ended = new Promise<number | null>((resolve, reject) => {
     child.once('error', (cause) => {
-      over = true
-      reject(new AppError('host.noShell', 'This machine has no /bin/sh that can be started.', { cause }))
+      hasExited = true
+      reject(new AppError('host.noShell', 'Could not start /bin/sh on this computer.', { cause }))
     })
     child.once('close', (code) => {
-      over = true
+      hasExited = true
       resolve(code)
     })
   })
@@ -166,8 +178,8 @@ async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDe
       child.stdin.destroy()
       child.stdout.resume()
       child.stderr.resume()
-      // The end of its stdin tells it.
-      if (!over && !command.lifeline) stopProcessTree(child, { env })
+      // A command with a watchdog stops itself when its stdin closes.
+      if (!hasExited && !command.hasWatchdog) stopProcessTree(child, { env })
     },
   }
 }

@@ -1,4 +1,7 @@
-// A program with a terminal on this very machine. Node has none to give; `script` of util-linux has.
+/**
+ * Opens a terminal on this computer. Node cannot allocate a TTY, so this uses `script` from util-linux.
+ * @throws AppError host.noShell if `script` is not available
+ */
 import { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -7,21 +10,20 @@ import { startProcess } from '../platform/processes.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { HostTerminal } from './host.ts'
 
-/** @throws AppError host.noShell where this machine has no such `script` */
-export async function terminalHere(
-  words: readonly string[],
+export async function openLocalTerminal(
+  argv: readonly string[],
   { cols, rows }: TerminalSize,
   env: LinkDeps['env'],
 ): Promise<HostTerminal> {
-  if (process.platform !== 'linux') throw unavailable()
-  const line = `stty rows ${rows} cols ${cols}; exec /bin/sh ${words.map(shellQuote).join(' ')}`
+  if (process.platform !== 'linux') throw createUnavailableError()
+  const line = `stty rows ${rows} cols ${cols}; exec /bin/sh ${argv.map(shellQuote).join(' ')}`
   const child = startProcess(['script', '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'], {
     env: { ...env, TERM: 'xterm-256color' },
   })
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve))
   await new Promise<void>((resolve, reject) => {
     child.once('spawn', resolve)
-    child.once('error', (cause) => reject(unavailable(cause)))
+    child.once('error', (cause) => reject(createUnavailableError(cause)))
   })
   child.stderr.resume()
   return {
@@ -32,8 +34,8 @@ export async function terminalHere(
   }
 }
 
-const unavailable = (cause?: unknown): AppError =>
-  new AppError('host.noShell', 'Swarmdeck cannot open a shell on this machine.', {
+const createUnavailableError = (cause?: unknown): AppError =>
+  new AppError('host.noShell', 'Swarmdeck cannot open a shell on this computer.', {
     cause,
-    hint: 'Use a terminal program of this machine, or connect to it over SSH.',
+    hint: 'Use a terminal app on this computer, or connect to it over SSH.',
   })

@@ -1,4 +1,4 @@
-// One connection to a machine carries much at once: what fails of it takes nothing else along.
+// An SSH connection carries many channels, and one failing channel must not affect the others.
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import type { Socket } from 'node:net'
@@ -11,13 +11,13 @@ import { hostAt } from '../../../testing/docker/hostFixture.ts'
 
 const never = new AbortController().signal
 
-it('a terminal lives on when the engine has closed the connections that nobody used', async () => {
+it('a terminal stays open after Docker closes idle sockets', async () => {
   const engine = new FakeEngine(handshake)
-  const kept = new Set<Socket>()
+  const pooled = new Set<Socket>()
   let isStale = false
   engine.server.prependListener('request', ({ socket }) => {
-    if (isStale && kept.has(socket)) socket.destroy()
-    else kept.add(socket)
+    if (isStale && pooled.has(socket)) socket.destroy()
+    else pooled.add(socket)
   })
   engine.server.on('upgrade', (_request, socket) => {
     socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n')
@@ -28,7 +28,7 @@ it('a terminal lives on when the engine has closed the connections that nobody u
   const host = hostAt(server, folder)
   const { docker } = await host.engine(never)
   const terminal = await docker.getExec('shell').start({ hijack: true, stdin: true, Tty: true })
-  await host.engine(never) // leaves the connection of its ping behind
+  await host.engine(never) // Leaves an idle ping socket in the pool.
   isStale = true
   await host.engine(never)
   terminal.write('still here')

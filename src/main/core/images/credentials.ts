@@ -1,5 +1,5 @@
-/** As engines take it. */
-export interface Login {
+/** Docker's AuthConfig format. */
+export interface RegistryAuthConfig {
   readonly username?: string
   readonly password?: string
   readonly identitytoken?: string
@@ -7,5 +7,5 @@ export interface Login {
   readonly serveraddress: string
 }
 
-/** The value of X-Registry-Auth for an image's registry, or null where this machine has no login there. */
-export type RegistryLogins = (image: string) => Promise<string | null>
+/** Returns the X-Registry-Auth value for an image's registry, or null if this computer has no credentials for it. */
+export type RegistryAuthProvider = (image: string) => Promise<string | null>

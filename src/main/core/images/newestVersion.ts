@@ -1,4 +1,4 @@
-// Whether a tag looks like a version, and which newer one of the same kind there is. Pure.
+// Parses image tags as versions and finds newer tags of the same variant.
 import type { NewerTag } from '../../../shared/model/image.ts'
 
 type Step = NonNullable<NewerTag['step']>
@@ -8,7 +8,7 @@ interface Version {
   readonly numbers: readonly number[]
   /** What a change of each number means. Numbers beyond the end are patches. */
   readonly steps: readonly Step[]
-  /** What must be the same: `v`, how many numbers, and the variant apart from `alpine` and `builds`. */
+  /** Tags are comparable if this matches: the `v` prefix, the number of components, and the variant without `alpine` and `builds`. */
   readonly kind: string
   /** The Alpine release, as in `-alpine3.22`. */
   readonly alpine: readonly number[]
@@ -20,8 +20,8 @@ const ALPINE = /(?<=-alpine)\d+(?:\.\d+)*/
 const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
 const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
 
-/** Null for `latest`, `stable`, dates in one piece, commits. @param path the repository, as in `library/postgres` */
-function versionIn(tag: string, path = ''): Version | null {
+/** Null for `latest`, `stable`, dates such as `20240101`, and commits. @param path the repository, such as `library/postgres` */
+function parseVersion(tag: string, path = ''): Version | null {
   // PostGIS tags hold the PostgreSQL version and then their own, as in `16-3.4`.
   const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null
   const [, prefix = '', text = '', variant = ''] =
@@ -36,16 +36,17 @@ function versionIn(tag: string, path = ''): Version | null {
     tag,
     numbers,
     steps: postgis === null ? (isPostgres ? ['major'] : ['major', 'minor']) : ['major', 'major', 'minor'],
-    // A year is not a later version than a small number.
+    // Keeps calendar versions such as 2024.1 from counting as upgrades of 3.1.
     kind: `${prefix} ${numbers.length} ${first >= 1000} ${fixed}`,
     alpine: toNumbers(ALPINE.exec(variant)?.[0]),
     builds: (variant.match(BUILD_COUNTER) ?? []).map(Number),
   }
 }
 
-export const looksLikeVersion = (tag: string): boolean => versionIn(tag) !== null
+export const looksLikeVersion = (tag: string): boolean => parseVersion(tag) !== null
 
-export const isNewerVersion = (tag: string, than: string): boolean => newerThan(than, [tag], '').length > 0
+export const isNewerVersion = (tag: string, than: string): boolean =>
+  findNewerVersions(than, [tag], '').length > 0
 
 /**
  * The tags to offer, best first: the newest within the same major version, or else the newest of each later major version.
@@ -56,7 +57,7 @@ export function newestVersions(
   tags: readonly string[],
   path = '',
 ): Array<{ tag: string; step: Step }> {
-  const newer = newerThan(tag, tags, path)
+  const newer = findNewerVersions(tag, tags, path)
   const sameMajor = newer.find(({ step }) => step !== 'major')
   const found =
     sameMajor === undefined
@@ -72,19 +73,19 @@ export const newestWithin = (
   step: 'patch' | 'minor',
   path = '',
 ): string =>
-  newerThan(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
+  findNewerVersions(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
 
-/** Of the same kind, the newest first. */
-function newerThan(
+/** Comparable tags only, newest first. */
+function findNewerVersions(
   tag: string,
   tags: readonly string[],
   path: string,
 ): Array<Version & { readonly step: Step }> {
-  const current = versionIn(tag, path)
+  const current = parseVersion(tag, path)
   if (current === null) return []
   return tags
     .flatMap((each) => {
-      const version = versionIn(each, path)
+      const version = parseVersion(each, path)
       if (version?.kind !== current.kind || compareVersions(version, current) <= 0) return []
       if (compare(version.alpine, current.alpine) < 0) return []
       const changed = version.numbers.findIndex((number, at) => number !== current.numbers[at])
@@ -97,6 +98,6 @@ const compareVersions = (a: Version, b: Version): number =>
   compare(a.numbers, b.numbers) || compare(a.alpine, b.alpine) || compare(a.builds, b.builds)
 
 function compare(a: readonly number[], b: readonly number[]): number {
-  const place = a.findIndex((number, at) => number !== b[at])
-  return place === -1 ? 0 : (a[place] ?? 0) - (b[place] ?? 0)
+  const index = a.findIndex((number, at) => number !== b[at])
+  return index === -1 ? 0 : (a[index] ?? 0) - (b[index] ?? 0)
 }

@@ -1,6 +1,6 @@
-// Work that quitting would interrupt. Whatever must clean up after a cancel registers here, and shutdown waits for it.
+// Tracks work that quitting would interrupt. Work that must clean up when canceled registers here, and shutdown waits for it.
 import { AppError } from '../../../shared/errors.ts'
-import { changesOf } from './changesOf.ts'
+import { watchChanges } from './watchChanges.ts'
 
 export interface RunningWork {
   readonly title: string
@@ -16,7 +16,7 @@ export const shuttingDown = (): AppError =>
     details: { shutdown: true },
   })
 
-/** Tells a shutdown from a stop by the user. */
+/** Distinguishes a shutdown from a cancellation by the user. */
 export const isShutdown = ({ reason }: AbortSignal): boolean =>
   reason instanceof AppError && reason.details?.['shutdown'] === true
 
@@ -60,7 +60,7 @@ export class WorkTracker {
     this.#shutdown.abort(shuttingDown())
     const deadline = new AbortController()
     const timer = setTimeout(() => deadline.abort(), timeoutMs)
-    for await (const _ of changesOf((listener) => this.onChange(listener), deadline.signal))
+    for await (const _ of watchChanges((listener) => this.onChange(listener), deadline.signal))
       if (this.#running.size === 0) break
     clearTimeout(timer)
   }

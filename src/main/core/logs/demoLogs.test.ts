@@ -1,4 +1,4 @@
-// Logs of several services together, on the demo swarm.
+// Reads the combined logs of several services from the demo swarm.
 import Dockerode from 'dockerode'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readLogs } from './logs.ts'
-import { searchPast } from './searchPast.ts'
+import { searchHistory } from './searchHistory.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -22,13 +22,13 @@ beforeAll(async () => {
 afterAll(() => demo.close())
 
 const linesOf = (item: LogItem): LogLine[] => (item.kind === 'lines' ? item.lines : [])
-const read = (target: LogQuery['target'], follow: boolean, signal: AbortSignal, of = engine) =>
-  readLogs(async () => of, { target, follow, tail: 20, since: undefined }, signal)
+const read = (target: LogQuery['target'], follow: boolean, signal: AbortSignal, source = engine) =>
+  readLogs(async () => source, { target, follow, tail: 20, since: undefined }, signal)
 
 it.each([
-  ['open for each', undefined],
-  ['in turns where sockets are few', 4],
-])('a stack is followed without a line missing or twice, with answers %s', async (_, maxSockets) => {
+  ['one stream per service', undefined],
+  ['polling when sockets are scarce', 4],
+])('follows a stack without missing or duplicate lines, using %s', async (_, maxSockets) => {
   const stop = new AbortController()
   const limited = { ...engine, ...(maxSockets === undefined ? {} : { maxSockets }) }
   const past: LogLine[] = []
@@ -44,16 +44,17 @@ it.each([
   const services = [...new Set(live.map((line) => line.serviceId))]
   expect(services.length).toBeGreaterThan(2)
 
-  const told = new Map<string, string[]>()
+  const expectedByTask = new Map<string, string[]>()
   for (const id of services) {
     for await (const item of read({ kind: 'service', id }, false, new AbortController().signal))
-      for (const line of linesOf(item)) told.set(line.taskId, [...(told.get(line.taskId) ?? []), line.at])
+      for (const line of linesOf(item))
+        expectedByTask.set(line.taskId, [...(expectedByTask.get(line.taskId) ?? []), line.at])
   }
   let compared = 0
-  for (const [task, all] of told) {
+  for (const [task, all] of expectedByTask) {
     const shown = [...past, ...live].filter((line) => line.taskId === task).map((line) => line.at)
     const last = shown.at(-1) ?? ''
-    // What both have read
+    // Compare only the range that both reads cover.
     const both = all.filter((at) => at <= last)
     expect(shown.filter((at) => at >= (all[0] ?? ''))).toEqual(both)
     compared += both.length
@@ -61,7 +62,7 @@ it.each([
   expect(compared).toBeGreaterThan(20)
 })
 
-it('services chosen together are those that were named, and tasks have their names', async () => {
+it('reads only the selected services and reports their task names', async () => {
   const names = ['shop_web', 'shop_api']
   const items: LogItem[] = []
   for await (const item of read({ kind: 'services', ids: names }, false, new AbortController().signal))
@@ -72,7 +73,7 @@ it('services chosen together are those that were named, and tasks have their nam
   expect(new Set(found)).toEqual(new Set(names))
 })
 
-it('where a node has no shell, its lines are searched here, and that is said', async () => {
+it('searches locally and adds a note if a node has no shell', async () => {
   const cluster = {
     engine: () => Promise.resolve(engine),
     host: () => Promise.reject(new AppError('host.noShell', 'No shell there.')),
@@ -84,10 +85,10 @@ it('where a node has no shell, its lines are searched here, and that is said', a
     since: '24h',
   } as const
   const items: LogItem[] = []
-  for await (const item of searchPast(cluster, query, new AbortController().signal)) items.push(item)
+  for await (const item of searchHistory(cluster, query, new AbortController().signal)) items.push(item)
   const lines = items.flatMap(linesOf)
   expect(lines.length).toBeGreaterThan(5)
   expect(lines.filter((line) => !line.text.includes('slow query'))).toEqual([])
   expect(lines.map((line) => line.at)).toEqual(lines.map((line) => line.at).sort())
-  expect(JSON.stringify(items)).toContain('had to cross the link')
+  expect(JSON.stringify(items)).toContain('downloaded and searched locally')
 })

@@ -1,23 +1,21 @@
-// Several logs, each in order, as one in order. A log is opened only when the time of its task has come, and read only as
-// far as the merge has got: memory stays small however long they are.
-import { stamp, type Line } from './lines.ts'
+// Merges sorted logs. Each log is opened only when the merge reaches its start time and is read incrementally, so memory
+// use does not grow with the length of the logs.
+import { toSortKey, type Line } from './lines.ts'
 
 export interface TimedSource {
-  /** No line is older than this (a stamp). */
+  /** A sort key. No line is older than this. */
   readonly from: string
   open(): AsyncIterable<readonly Line[]>
 }
 
-/** Lines and characters at a time. */
-const chunk = 500
-const heavy = 1_000_000
+const BATCH_LINES = 500
+const BATCH_CHARS = 1_000_000
 
-/** Lines in order, so many at a time. */
 export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenerator<Line[], void, undefined> {
   const waiting = [...sources].sort((a, b) => (a.from < b.from ? -1 : 1))
   const open: Cursor[] = []
   let out: Line[] = []
-  let weight = 0
+  let chars = 0
   try {
     for (;;) {
       let next = earliest(open)
@@ -30,11 +28,11 @@ export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenera
       }
       if (next === null || next.line === null) break
       out.push(next.line)
-      weight += next.line.text.length
-      if (out.length >= chunk || weight >= heavy) {
+      chars += next.line.text.length
+      if (out.length >= BATCH_LINES || chars >= BATCH_CHARS) {
         yield out
         out = []
-        weight = 0
+        chars = 0
       }
       if (!next.step()) await next.advance()
       if (next.line === null) open.splice(open.indexOf(next), 1)
@@ -56,17 +54,17 @@ class Cursor {
     this.#batches = source.open()[Symbol.asyncIterator]()
   }
 
-  /** The next line of the batch at hand; false where it is used up. */
+  /** Moves to the next line in the current batch. Returns false if the batch is exhausted. */
   step(): boolean {
     const line = this.#batch[this.#at]
     if (line === undefined) return false
     this.#at += 1
     this.line = line
-    this.stamp = stamp(line.at)
+    this.stamp = toSortKey(line.at)
     return true
   }
 
-  /** The next line, of a further batch if need be; null at the end. */
+  /** Moves to the next line, fetching a batch if necessary. At the end, `line` is null. */
   async advance(): Promise<void> {
     while (!this.step()) {
       const { done, value } = await this.#batches.next()

@@ -1,29 +1,30 @@
-// One log answer of the engine as lines. GET /services/ID/logs, GET /tasks/ID/logs, GET /containers/ID/logs.
+// Opens one Docker log stream: GET /services/ID/logs, /tasks/ID/logs or /containers/ID/logs.
 import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { askStream } from '../docker/ask.ts'
-import { swarmError } from '../docker/swarmError.ts'
+import { requestStream } from '../docker/readRequests.ts'
+import { toSwarmError } from '../docker/swarmError.ts'
 import { FrameReader } from './frames.ts'
-import { LineReader, type Line, type Writer } from './lines.ts'
+import { LineReader, type Line, type LineOrigin } from './lines.ts'
 
 export interface LogRequest {
   readonly kind: 'service' | 'task' | 'container'
   readonly id: string
-  /** Of a container. */
-  readonly writer?: Writer
+  /** Only for container logs. */
+  readonly writer?: LineOrigin
   readonly follow: boolean
   readonly tail: number | 'all'
-  /** Seconds since 1970 with a fraction, or null. */
+  /** Unix time in fractional seconds. */
   readonly since: string | null
-  /** An answer that should be complete but says nothing for so long counts as broken; milliseconds. */
+  /** The request fails after this many milliseconds without data. Null disables the timeout. */
   readonly silence: number | null
 }
 
 /**
- * The lines in batches as they come, and at the end how many pieces they came in; pulling slowly slows the engine.
- * @throws AppError `engine.notFound`, `link.lost`, … and from the lines `timeout` after `silence`, `engine.failed` with the engine's word
+ * The generator yields batches of lines and returns the number of pieces read. A slow consumer applies backpressure.
+ * @throws AppError `engine.notFound`, `link.lost`, and others. Reading can also throw `timeout` if the stream is idle, or
+ * `engine.failed` with Docker's message.
  */
 export async function openLog(
   engine: Engine,
@@ -42,25 +43,26 @@ export async function openLog(
   }
   const path = `/${kind}s/${encodeURIComponent(id)}/logs`
   const about = `log of ${kind} ${id}`
-  const answer = await withinSilence(askStream(engine, { path, query, about }, signal), request)
-  return { batches: batchesOf(answer, request, about, signal) }
+  const response = await withIdleTimeout(requestStream(engine, { path, query, about }, signal), request)
+  return { batches: readBatches(response, request, about, signal) }
 }
 
-async function* batchesOf(
-  answer: IncomingMessage,
+async function* readBatches(
+  response: IncomingMessage,
   request: LogRequest,
   about: string,
   signal: AbortSignal,
 ): AsyncGenerator<Line[], number, undefined> {
   const frames = new FrameReader()
   const lines = new LineReader(request.writer)
-  const chunks: AsyncIterator<unknown, unknown> = answer[Symbol.asyncIterator]()
-  let complaint: string | null = null
+  const chunks: AsyncIterator<unknown, unknown> = response[Symbol.asyncIterator]()
+  let systemError: string | null = null
   try {
     for (;;) {
-      const { done, value } = await withinSilence(chunks.next(), request)
+      const { done, value } = await withIdleTimeout(chunks.next(), request)
       const complete = done === true ? frames.end() : value instanceof Uint8Array ? frames.push(value) : []
-      for (const frame of complete) if (frame.source === 'system') complaint = frame.payload.toString().trim()
+      for (const frame of complete)
+        if (frame.source === 'system') systemError = frame.payload.toString().trim()
       const batch = complete.flatMap((frame) => lines.push(frame))
       if (done === true) batch.push(...lines.end())
       if (batch.length > 0) yield batch
@@ -68,17 +70,17 @@ async function* batchesOf(
     }
   } catch (error) {
     if (signal.aborted) throw new AppError('cancelled', 'Cancelled.', { cause: error })
-    throw swarmError(error, about)
+    throw toSwarmError(error, about)
   } finally {
-    answer.destroy()
+    response.destroy()
   }
-  if (complaint !== null) throw new AppError('engine.failed', complaint)
+  if (systemError !== null) throw new AppError('engine.failed', systemError)
   return lines.pieces
 }
 
-/** What to ask for a task: its node's own engine knows its container, a manager the task. */
-export const logOf = (task: Task, isOwn: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
-  isOwn && task.containerId !== null
+/** A node's engine serves logs by container, and a manager serves them by task. */
+export const getLogSource = (task: Task, isDirect: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
+  isDirect && task.containerId !== null
     ? {
         kind: 'container',
         id: task.containerId,
@@ -86,16 +88,16 @@ export const logOf = (task: Task, isOwn: boolean): Pick<LogRequest, 'kind' | 'id
       }
     : { kind: 'task', id: task.id }
 
-function withinSilence<T>(promise: Promise<T>, { silence }: LogRequest): Promise<T> {
+function withIdleTimeout<T>(promise: Promise<T>, { silence }: LogRequest): Promise<T> {
   if (silence === null) return promise
   return new Promise((resolve, reject) => {
     const timer = setTimeout(
-      () => reject(new AppError('timeout', `No answer within ${silence / 1000} s.`)),
+      () => reject(new AppError('timeout', `No response within ${silence / 1000} s.`)),
       silence,
     )
     promise.then(resolve, reject).finally(() => clearTimeout(timer))
   })
 }
 
-/** For `since` of a request. @param milliseconds since 1970 */
-export const secondsOf = (milliseconds: number): string => Math.max(0, milliseconds / 1000).toFixed(3)
+/** Formats epoch milliseconds for the `since` parameter. */
+export const toUnixSeconds = (milliseconds: number): string => Math.max(0, milliseconds / 1000).toFixed(3)

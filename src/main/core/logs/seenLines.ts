@@ -1,6 +1,6 @@
-// What was shown already. A log stream that is opened again repeats itself; within one task and stream the engine keeps
-// the order, so the time of the newest line shown, and how many bear it, tell what is new.
-import { stamp, type Line } from './lines.ts'
+// Deduplicates lines that a reopened log stream repeats. Docker preserves order within one task and stream, so it is
+// enough to track the newest timestamp and the number of lines that have it.
+import { toSortKey, type Line } from './lines.ts'
 
 interface Newest {
   stamp: string
@@ -12,56 +12,56 @@ export class SeenLines {
   readonly #floors = new Map<string, string>()
   readonly #floor: string
 
-  /** @param since lines of any task older than this are not asked for; null for all */
+  /** @param since older lines are excluded. Null includes all lines. */
   constructor(since: string | null) {
-    this.#floor = since === null ? '' : stamp(since)
+    this.#floor = since === null ? '' : toSortKey(since)
   }
 
-  /** Lines of a task older than this were left out on purpose. */
+  /** Excludes the task's lines before `at`. */
   setFloor(taskId: string, at: string): void {
-    this.#floors.set(taskId, stamp(at))
+    this.#floors.set(taskId, toSortKey(at))
   }
 
-  /** The newest line shown of a task, or null; as the engine stamps it. */
+  /** The timestamp of the task's newest delivered line, in Docker's format. */
   newestOf(taskId: string): string | null {
     const stamps = ['stdout', 'stderr'].map((stream) => this.#newest.get(`${taskId}/${stream}`)?.stamp ?? '')
     const newest = stamps.sort().at(-1) ?? ''
     return newest === '' ? null : `${newest}Z`
   }
 
-  /** Whether it was left out on purpose, so that it is not missing. */
+  /** Whether the line was excluded on purpose, and so does not count as missing. */
   isOld(line: Line): boolean {
-    return this.#isBefore(line.taskId, stamp(line.at))
+    return this.#isBefore(line.taskId, toSortKey(line.at))
   }
 
   #isBefore(taskId: string, at: string): boolean {
     return at < this.#floor || at < (this.#floors.get(taskId) ?? '')
   }
 
-  /** A fresh pass over what may be a repetition. The answer tells of each line whether it is new, and notes it. */
-  pass(): (line: Line) => boolean {
+  /** Create one filter per response. The filter records each line and returns whether it is new. */
+  createFilter(): (line: Line) => boolean {
     const sources = new Map<string, Newest & { readonly key: string }>()
-    /** Of the line before: most lines follow one of their own source. */
+    /** Cached from the previous line, because consecutive lines usually have the same source. */
     let taskId = ''
     let stream = ''
-    let here = { key: '', stamp: '', count: 0 }
+    let current = { key: '', stamp: '', count: 0 }
     return (line) => {
-      if (line.taskId !== taskId || line.stream !== stream || here.key === '') {
+      if (line.taskId !== taskId || line.stream !== stream || current.key === '') {
         ;({ taskId, stream } = line)
         const key = `${taskId}/${stream}`
-        here = sources.get(key) ?? { key, stamp: '', count: 0 }
-        sources.set(key, here)
+        current = sources.get(key) ?? { key, stamp: '', count: 0 }
+        sources.set(key, current)
       }
-      const at = stamp(line.at)
-      here.count = here.stamp === at ? here.count + 1 : 1
-      here.stamp = at
+      const at = toSortKey(line.at)
+      current.count = current.stamp === at ? current.count + 1 : 1
+      current.stamp = at
       if (this.#isBefore(taskId, at)) return false
-      const newest = this.#newest.get(here.key)
-      if (newest === undefined) this.#newest.set(here.key, { stamp: at, count: here.count })
+      const newest = this.#newest.get(current.key)
+      if (newest === undefined) this.#newest.set(current.key, { stamp: at, count: current.count })
       else {
-        if (at < newest.stamp || (at === newest.stamp && here.count <= newest.count)) return false
+        if (at < newest.stamp || (at === newest.stamp && current.count <= newest.count)) return false
         newest.stamp = at
-        newest.count = here.count
+        newest.count = current.count
       }
       return true
     }

@@ -1,11 +1,11 @@
-// Looks whether a machine is the node it is taken for, and what can be done there.
+// Verifies that a host is the expected node and checks which privileges the user has on it.
 import { AppError } from '../../../shared/errors.ts'
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
-import { askJson } from '../docker/ask.ts'
-import { parseRecord, text } from '../docker/fields.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { parseRecord, text } from '../docker/fieldSchemas.ts'
 
 export interface NodeFacts {
   readonly latencyMs: number | null
@@ -13,8 +13,8 @@ export interface NodeFacts {
   readonly root: 'root' | 'sudo' | 'none'
 }
 
-/** What a machine turned out to be. `shellOnly`: its engine does not answer, for this reason; commands can be run. */
-export type Finding =
+/** `shellOnly` means that commands work but Docker is not responding; `error` gives the reason. */
+export type NodeInspection =
   | { readonly kind: 'node'; readonly facts: NodeFacts }
   | { readonly kind: 'shellOnly'; readonly error: AppError }
 
@@ -24,70 +24,70 @@ const infoRecord = z.object({
 })
 
 /**
- * GET /info, a ping, and who one is there.
- * @param proven whether this very way led to the node before: then an engine that is down or locked is no reason to doubt
- * @param onStep says in words what is being done
- * @throws AppError `nodeLink.otherMachine`, and what the host throws
+ * Checks the node's identity, latency and root access.
+ * @param verified whether this route has reached the node before. If so, a stopped or locked engine is tolerated.
+ * @param onStep reports progress text
+ * @throws AppError `nodeLink.otherMachine`, or any error from the host
  */
 export async function inspectNode(
   host: Host,
   nodeId: string,
-  proven: boolean,
+  verified: boolean,
   signal: AbortSignal,
   onStep: (step: string) => void,
-): Promise<Finding> {
+): Promise<NodeInspection> {
   onStep(`Connecting to ${host.address}`)
   let engine: Engine
   try {
-    engine = await confirmNode(host, nodeId, proven, signal)
+    engine = await confirmNode(host, nodeId, verified, signal)
   } catch (error) {
     if (signal.aborted) throw error
-    const told = toAppError(error, `Reaching ${host.address}`)
-    if (!proven || !told.code.startsWith('docker.')) throw told
+    const appError = toAppError(error, `Connecting to ${host.address}`)
+    if (!verified || !appError.code.startsWith('docker.')) throw appError
     const shell = await host.shell(signal)
     await shell.run(':', { signal })
-    return { kind: 'shellOnly', error: told }
+    return { kind: 'shellOnly', error: appError }
   }
-  onStep('Asking what this login may do there')
+  onStep('Checking permissions')
   return {
     kind: 'node',
     facts: {
-      latencyMs: await latencyOf(engine),
+      latencyMs: await measureLatency(engine),
       engineVersion: engine.engineVersion,
-      root: await rightsOn(host, signal),
+      root: await checkRootAccess(host, signal),
     },
   }
 }
 
 /**
- * The engine there, once it has said that it is this node's.
- * @throws AppError `nodeLink.otherMachine`, and what the host throws
+ * Returns the host's engine after verifying its node ID.
+ * @throws AppError `nodeLink.otherMachine`, or any error from the host
  */
 export async function confirmNode(
   host: Host,
   nodeId: string,
-  proven: boolean,
+  verified: boolean,
   signal: AbortSignal,
 ): Promise<Engine> {
   const engine = await host.engine(signal)
-  const answer = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
-  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, answer, 'itself')
+  const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, response, 'system information')
   const found = swarm?.NodeID ?? ''
-  // A node that waits for its key, or whose part in the swarm does not run, does not say which one it is.
-  const isSilent = found === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
-  if (found === nodeId || (proven && isSilent)) return engine
-  const machine = name === '' ? 'the machine' : name
+  // A node does not report its ID while it is locked, pending or in an error state.
+  const isIdUnavailable = found === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
+  if (found === nodeId || (verified && isIdUnavailable)) return engine
+  const machine = name === '' ? 'a server' : name
   throw new AppError(
     'nodeLink.otherMachine',
     found === ''
-      ? `${host.address} leads to ${machine}, which is not in this swarm.`
-      : `${host.address} leads to ${machine}, which is another node.`,
+      ? `${host.address} connects to ${machine}, which is not in this swarm.`
+      : `${host.address} connects to ${machine}, which is a different node.`,
     { details: { name, nodeId: found, state: swarm?.LocalNodeState ?? '' } },
   )
 }
 
-/** The second of two, because the first one may open a socket. */
-async function latencyOf(engine: Engine): Promise<number | null> {
+/** Measures the second ping, because the first one may have to open a socket. */
+async function measureLatency(engine: Engine): Promise<number | null> {
   try {
     await engine.docker.ping()
     const start = performance.now()
@@ -98,15 +98,15 @@ async function latencyOf(engine: Engine): Promise<number | null> {
   }
 }
 
-async function rightsOn(host: Host, signal: AbortSignal): Promise<NodeFacts['root']> {
+async function checkRootAccess(host: Host, signal: AbortSignal): Promise<NodeFacts['root']> {
   try {
     const shell = await host.shell(signal)
     if ((await shell.run('[ "$(id -u)" -eq 0 ]', { signal })).code === 0) return 'root'
-    await shell.must(':', { signal, asRoot: true })
+    await shell.runOrThrow(':', { signal, asRoot: true })
     return 'sudo'
   } catch (error) {
-    const known = error instanceof AppError && error.code.startsWith('host.')
-    if (known) return 'none'
+    const isHostError = error instanceof AppError && error.code.startsWith('host.')
+    if (isHostError) return 'none'
     throw error
   }
 }

@@ -1,12 +1,12 @@
-// The nodes of one connection as last seen, and how each was reached: kept true by the live picture, kept in the database.
+// Persists a cluster's last known nodes and their routes, and keeps them in sync with the live cluster state.
 import { byName } from '../../../shared/text/byName.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeWay } from '../../../shared/model/nodeLink.ts'
+import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 
-/** A node that the set-up told of may take so long to appear among the nodes; milliseconds. */
-const graceMs = 60_000
+/** How long a node registered during setup may take to appear in the node list. */
+const NEW_NODE_GRACE_MS = 60_000
 
 export class KnownNodes {
   readonly #connectionId: string
@@ -17,10 +17,10 @@ export class KnownNodes {
   constructor(connectionId: string, table: NodeLinkTable) {
     this.#connectionId = connectionId
     this.#table = table
-    this.#rows = new Map(table.of(connectionId).map((row) => [row.nodeId, row]))
+    this.#rows = new Map(table.list(connectionId).map((row) => [row.nodeId, row]))
   }
 
-  /** By host name. */
+  /** Sorted by hostname. */
   all(): readonly LinkRow[] {
     return [...this.#rows.values()].sort(byHostname)
   }
@@ -29,16 +29,16 @@ export class KnownNodes {
     return this.#rows.get(nodeId) ?? null
   }
 
-  /** @param node its id, or a host name that only one has. Errors: `engine.notFound`. */
+  /** @param node a node ID or a unique hostname. Errors: `engine.notFound`. */
   get(node: string): LinkRow {
     const row = this.#rows.get(node)
     if (row) return row
     const named = this.all().filter(({ hostname }) => hostname === node)
     if (named.length === 1 && named[0]) return named[0]
-    throw new AppError('engine.notFound', `No node ${node} has been seen in this swarm.`)
+    throw new AppError('engine.notFound', `Node ${node} was not found in this swarm.`)
   }
 
-  /** The node that the connection led to when it was last asked; null where that is not known. */
+  /** The ID of the node that the cluster connection last reached, or null if unknown. */
   get connected(): string | null {
     return this.all().find(({ way }) => way === 'connection')?.nodeId ?? null
   }
@@ -48,8 +48,7 @@ export class KnownNodes {
     this.#rows.set(row.nodeId, row)
   }
 
-  /** This way led to the node. */
-  worked(nodeId: string, way: NodeWay): void {
+  recordWorkingRoute(nodeId: string, way: NodeRoute): void {
     const row = this.#rows.get(nodeId)
     if (!row || row.way === way) return
     if (way === 'connection') {
@@ -58,16 +57,16 @@ export class KnownNodes {
     this.put({ ...row, way })
   }
 
-  forgetWays(): void {
-    this.#table.forgetWays(this.#connectionId)
+  clearRoutes(): void {
+    this.#table.clearRoutes(this.#connectionId)
     for (const row of this.all()) if (row.way !== 'own') this.#rows.set(row.nodeId, { ...row, way: null })
   }
 
   /**
-   * Takes over a whole picture of the swarm's nodes: new ones are noted, removed ones forgotten.
-   * @returns the ids of the forgotten ones; null where nothing changed
+   * Applies the complete node list, adding new nodes and deleting removed ones.
+   * @returns the IDs of the removed nodes, or null if nothing changed
    */
-  see(nodes: ReadonlyMap<string, SwarmNode>): readonly string[] | null {
+  update(nodes: ReadonlyMap<string, SwarmNode>): readonly string[] | null {
     if (nodes === this.#seen) return null
     const now = new Date()
     const changed = [...nodes.values()].flatMap((node) => {
@@ -75,7 +74,7 @@ export class KnownNodes {
       const row: LinkRow = {
         nodeId: node.id,
         hostname: node.hostname || (before?.hostname ?? ''),
-        address: addressIn(node) || (before?.address ?? ''),
+        address: getNodeAddress(node) || (before?.address ?? ''),
         manager: node.role === 'manager',
         way: before?.way ?? null,
         own: before?.own ?? null,
@@ -85,24 +84,24 @@ export class KnownNodes {
         before?.hostname === row.hostname && before.address === row.address && before.manager === row.manager
       return same ? [] : [row]
     })
-    const gone = this.all()
-      .filter(({ nodeId, seenAt }) => !nodes.has(nodeId) && this.#isSettled(nodeId, seenAt, now))
+    const removed = this.all()
+      .filter(({ nodeId, seenAt }) => !nodes.has(nodeId) && this.#canRemove(nodeId, seenAt, now))
       .map(({ nodeId }) => nodeId)
     this.#table.put(this.#connectionId, changed)
-    this.#table.remove(this.#connectionId, gone)
+    this.#table.remove(this.#connectionId, removed)
     for (const row of changed) this.#rows.set(row.nodeId, row)
-    for (const nodeId of gone) this.#rows.delete(nodeId)
+    for (const nodeId of removed) this.#rows.delete(nodeId)
     this.#seen = nodes
-    return changed.length > 0 || gone.length > 0 ? gone : null
+    return changed.length > 0 || removed.length > 0 ? removed : null
   }
 
-  #isSettled(nodeId: string, seenAt: string, now: Date): boolean {
-    return (this.#seen?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > graceMs
+  #canRemove(nodeId: string, seenAt: string, now: Date): boolean {
+    return (this.#seen?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > NEW_NODE_GRACE_MS
   }
 }
 
-/** Where a node is reached, as the swarm has it: a manager that says 0.0.0.0 tells its address to the other managers. */
-export function addressIn(node: Pick<SwarmNode, 'address' | 'manager'>): string {
+/** A manager may report 0.0.0.0 as its address. In that case, use the address from its manager status. */
+export function getNodeAddress(node: Pick<SwarmNode, 'address' | 'manager'>): string {
   if (node.address !== '' && node.address !== '0.0.0.0' && node.address !== '::') return node.address
   const [, address = ''] = /^\[?(.*?)\]?:\d+$/.exec(node.manager?.address ?? '') ?? []
   return address

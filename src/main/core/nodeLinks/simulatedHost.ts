@@ -1,53 +1,57 @@
-// The hosts of a demo connection: one simulated engine plays all nodes, and there is no machine below any.
+// Hosts for a demo connection. One simulated engine serves all nodes, and there are no real servers.
 import { createServer } from 'node:http'
 import { duplexPair } from 'node:stream'
 import { demoNodeHeader } from '../../../shared/swarm/demoNode.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../docker/ask.ts'
+import { requestJson } from '../docker/readRequests.ts'
 import { withHeader } from '../docker/dockerClient.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
 
-/** @param nodeId null for the node that the connection leads to */
+/** @param nodeId null for the node that the cluster connection uses */
 export const simulatedHost = (
   address: string,
   nodeId: string | null,
   engine: (signal: AbortSignal) => Promise<Engine>,
 ): Host => {
-  const ownEngine = async (signal: AbortSignal): Promise<Engine> => {
-    const own = await engine(signal)
-    return nodeId === null ? own : withHeader(own, demoNodeHeader, nodeId)
+  const getNodeEngine = async (signal: AbortSignal): Promise<Engine> => {
+    const base = await engine(signal)
+    return nodeId === null ? base : withHeader(base, demoNodeHeader, nodeId)
   }
   return {
     address,
     shell: async () => {
-      throw noMachine()
+      throw createNoShellError()
     },
     terminal: async () => {
-      throw noMachine()
+      throw createNoShellError()
     },
     connect: async () => {
-      const [near, far] = duplexPair()
-      page.emit('connection', far)
-      return near
+      const [client, server] = duplexPair()
+      placeholderServer.emit('connection', server)
+      return client
     },
-    engine: ownEngine,
+    engine: getNodeEngine,
     simulated: async (what, signal) =>
-      askJson(await ownEngine(signal), { path: `/demo/${what}`, about: 'the simulated machine' }, signal),
+      requestJson(
+        await getNodeEngine(signal),
+        { path: `/demo/${what}`, about: 'the simulated node' },
+        signal,
+      ),
     close: async () => {},
   }
 }
 
-/** What answers on every port of a simulated container. */
-const page = createServer((_request, response) => {
+/** Served on every port of a simulated container. */
+const placeholderServer = createServer((_request, response) => {
   response.setHeader('Content-Type', 'text/html; charset=utf-8')
   response.end(
     '<!doctype html><title>Demo swarm</title><body style="font: 16px/1.5 system-ui; margin: 4em auto; max-width: 34em">' +
-      '<h1>This port is simulated</h1><p>On a real cluster, the program in the container answers here.',
+      '<h1>This port is simulated</h1><p>On a real cluster, the application in the container responds here.',
   )
 })
 
-const noMachine = (): AppError =>
-  new AppError('host.noShell', 'The demo swarm is simulated: there is no machine to run commands on.', {
-    hint: 'On a real cluster, this works over SSH. In the demo, terminals open in tasks.',
+const createNoShellError = (): AppError =>
+  new AppError('host.noShell', 'The demo swarm is simulated, so there is no server to run commands on.', {
+    hint: 'On a real cluster, this works over SSH. In the demo, you can open a terminal in a task.',
   })

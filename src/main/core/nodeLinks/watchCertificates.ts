@@ -1,4 +1,4 @@
-// How long each node's certificate lasts, read on all nodes at once, and which are signed by the swarm's present root.
+// Watches when each node's certificate expires and whether it is signed by the swarm's current root CA.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { byName } from '../../../shared/text/byName.ts'
@@ -6,10 +6,10 @@ import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
-import { Slots } from '../jobs/slots.ts'
-import { askJson } from '../docker/ask.ts'
-import { Pulse } from '../jobs/pulse.ts'
-import { list, parseRecord, text } from '../docker/fields.ts'
+import { Semaphore } from '../jobs/semaphore.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { WakeableTimer } from '../jobs/wakeableTimer.ts'
+import { list, parseRecord, text } from '../docker/fieldSchemas.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
 import type { NodeLinks } from './nodeLinks.ts'
 
@@ -24,20 +24,18 @@ const nodesRecord = list(
 const swarmRecord = z.object({ TLSInfo: tlsInfo })
 const infoRecord = z.object({ DockerRootDir: text })
 
-/** How long until something is looked at again, milliseconds. */
-const usual = {
-  /** Who signed the nodes: a rotation of the root takes seconds to minutes. */
+const defaultIntervals = {
+  /** How often issuers are checked. A root CA rotation takes seconds to minutes. */
   signersMs: 5_000,
-  /** A certificate that could not be read: its node may be back, or have a link now. */
+  /** The retry delay after a failed read, because the node may have become reachable. */
   failedMs: 60_000,
-  /** One that was read: nodes renew their own, and the signer stays the same. */
+  /** The refresh interval after a successful read, because nodes renew certificates with the same issuer. */
   readMs: 3_600_000,
 }
-const together = 12
-const usualRootDir = '/var/lib/docker'
+const MAX_CONCURRENT_READS = 12
+const DEFAULT_ROOT_DIR = '/var/lib/docker'
 
-/** A node, and who signed its certificate. */
-interface Signed {
+interface NodeIssuer {
   readonly nodeId: string
   readonly hostname: string
   readonly currentRoot: boolean
@@ -45,77 +43,76 @@ interface Signed {
   readonly ready: boolean
 }
 
-type Found = Pick<NodeCertificate, 'from' | 'until' | 'error'>
+type ReadResult = Pick<NodeCertificate, 'from' | 'until' | 'error'>
 
-const notYet: Found = { from: null, until: null, error: null }
+const pendingResult: ReadResult = { from: null, until: null, error: null }
 
 /**
- * All nodes, again with each answer. GET /nodes and GET /swarm, and each node's certificate over its link: read again once the
- * node is signed anew, each minute where it could not be read, else each hour. A node that cannot be reached has its `error`,
- * one that has not answered yet has nothing.
- * Ends when `signal` aborts.
- * @throws AppError what keeps the manager from naming the nodes
+ * Yields all nodes after each change until `signal` aborts. Polls GET /nodes and GET /swarm, and reads each
+ * certificate over the node's connection. A certificate is reread when its issuer changes, every minute after a
+ * failure, and otherwise every hour. Unreachable nodes have an `error`; pending nodes have only null values.
+ * @throws AppError if the manager cannot list the nodes
  */
 export async function* watchCertificates(
   connectionId: string,
   parts: {
     readonly engine: (signal: AbortSignal) => Promise<Engine>
     readonly links: Pick<NodeLinks, 'hostUnlessRefused'>
-    readonly again?: Partial<typeof usual>
+    readonly intervals?: Partial<typeof defaultIntervals>
   },
   signal: AbortSignal,
 ): AsyncGenerator<NodeCertificate[]> {
-  const slots = new Slots(together)
-  const again = { ...usual, ...parts.again }
-  const asked = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
-  /** Not ready when the swarm was last asked: what comes back is asked at once. */
-  const away = new Set<string>()
-  const answers = new Map<string, Found>()
-  const changed = new Pulse()
-  const ask = async ({ nodeId, issuer }: Signed): Promise<void> => {
-    const question = { issuer, dueAt: Infinity }
-    asked.set(nodeId, question)
-    const found = await readOne(connectionId, nodeId, parts.links, slots, signal)
-    // One that was signed anew meanwhile is asked again already.
-    if (asked.get(nodeId) !== question) return
-    const restMs = found.error === null ? again.readMs : again.failedMs
-    asked.set(nodeId, { issuer, dueAt: performance.now() + restMs })
-    answers.set(nodeId, found)
-    changed.beat()
+  const slots = new Semaphore(MAX_CONCURRENT_READS)
+  const intervals = { ...defaultIntervals, ...parts.intervals }
+  const reads = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
+  /** Nodes that were not ready in the last poll. They are read as soon as they recover. */
+  const notReady = new Set<string>()
+  const results = new Map<string, ReadResult>()
+  const changed = new WakeableTimer()
+  const refresh = async ({ nodeId, issuer }: NodeIssuer): Promise<void> => {
+    const read = { issuer, dueAt: Infinity }
+    reads.set(nodeId, read)
+    const found = await readCertificate(connectionId, nodeId, parts.links, slots, signal)
+    // A newer read has started, for example because the issuer changed.
+    if (reads.get(nodeId) !== read) return
+    const delayMs = found.error === null ? intervals.readMs : intervals.failedMs
+    reads.set(nodeId, { issuer, dueAt: performance.now() + delayMs })
+    results.set(nodeId, found)
+    changed.wake()
   }
-  const isDue = ({ nodeId, issuer, ready }: Signed): boolean => {
-    const last = asked.get(nodeId)
-    const isBack = ready && away.delete(nodeId)
-    if (!ready) away.add(nodeId)
-    return last?.issuer !== issuer || isBack || performance.now() >= last.dueAt
+  const isDue = ({ nodeId, issuer, ready }: NodeIssuer): boolean => {
+    const last = reads.get(nodeId)
+    const hasRecovered = ready && notReady.delete(nodeId)
+    if (!ready) notReady.add(nodeId)
+    return last?.issuer !== issuer || hasRecovered || performance.now() >= last.dueAt
   }
   let shown: readonly NodeCertificate[] | null = null
   while (!signal.aborted) {
-    const nodes = await readSigned(await parts.engine(signal), signal)
-    for (const node of nodes) if (isDue(node)) void ask(node)
-    const until = performance.now() + again.signersMs
+    const nodes = await readIssuers(await parts.engine(signal), signal)
+    for (const node of nodes) if (isDue(node)) void refresh(node)
+    const until = performance.now() + intervals.signersMs
     do {
-      const now = nodes.map(({ nodeId, hostname, currentRoot }) => ({
+      const current = nodes.map(({ nodeId, hostname, currentRoot }) => ({
         nodeId,
         hostname,
         currentRoot,
-        ...(answers.get(nodeId) ?? notYet),
+        ...(results.get(nodeId) ?? pendingResult),
       }))
-      if (!isDeepStrictEqual(now, shown)) yield (shown = now)
+      if (!isDeepStrictEqual(current, shown)) yield (shown = current)
       await changed.wait(Math.max(0, until - performance.now()), signal)
     } while (!signal.aborted && performance.now() < until)
   }
 }
 
-async function readOne(
+async function readCertificate(
   connectionId: string,
   nodeId: string,
   links: Pick<NodeLinks, 'hostUnlessRefused'>,
-  slots: Slots,
+  slots: Semaphore,
   signal: AbortSignal,
-): Promise<Found> {
+): Promise<ReadResult> {
   try {
-    const release = await slots.take(signal)
+    const release = await slots.acquire(signal)
     try {
       const host = await links.hostUnlessRefused(connectionId, nodeId, signal)
       const shell = await host.shell(signal)
@@ -125,30 +122,30 @@ async function readOne(
       release()
     }
   } catch (error) {
-    return { ...notYet, error: toAppError(error, 'Reading the certificate').toData() }
+    return { ...pendingResult, error: toAppError(error, 'Reading the certificate').toData() }
   }
 }
 
-/** An engine that is down keeps its files where they usually are. */
+/** Falls back to the default directory if Docker is not responding. */
 async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
   try {
-    const answer = await askJson(
+    const response = await requestJson(
       await host.engine(signal),
-      { path: '/info', about: 'the engine itself' },
+      { path: '/info', about: 'system information' },
       signal,
     )
-    return parseRecord(infoRecord, answer, 'itself').DockerRootDir || usualRootDir
+    return parseRecord(infoRecord, response, 'system information').DockerRootDir || DEFAULT_ROOT_DIR
   } catch (error) {
     if (signal.aborted) throw error
-    return usualRootDir
+    return DEFAULT_ROOT_DIR
   }
 }
 
-/** During a rotation the swarm names the new issuer at once and the new root at its end; a node follows each in turn. */
-async function readSigned(engine: Engine, signal: AbortSignal): Promise<Signed[]> {
+/** During a rotation, the swarm reports the new issuer first and the new root last. Nodes adopt them in that order. */
+async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
   const [rawNodes, rawSwarm] = await Promise.all([
-    askJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
-    askJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
+    requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
+    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
   ])
   const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm').TLSInfo
   return parseRecord(nodesRecord, rawNodes, 'the nodes')

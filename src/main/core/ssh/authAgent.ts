@@ -1,4 +1,4 @@
-// The SSH agent of this account: where it listens, and which keys it holds.
+// Finds the user's SSH agent and lists its keys.
 import { access } from 'node:fs/promises'
 import ssh2, {
   type BaseAgent,
@@ -8,16 +8,15 @@ import ssh2, {
   type SigningRequestOptions,
 } from 'ssh2'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { publicKeyOf } from './privateKey.ts'
-import { usualAgent } from './sshSettings.ts'
+import { readPublicKey } from './privateKey.ts'
+import { DEFAULT_AGENT } from './sshSettings.ts'
 
-/** An agent that answered, and the usable keys it holds. */
 export interface FoundAgent {
   readonly agent: BaseAgent
   readonly keys: readonly ParsedKey[]
 }
 
-/** Why there is no agent, as part of a sentence. */
+/** `reason` is a sentence fragment for use in error messages. */
 export interface NoAgent {
   readonly agent: null
   readonly reason: string
@@ -26,53 +25,54 @@ export interface NoAgent {
 const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
 
 /**
- * Asks the agent for its keys; waits at most 2 s.
- * @param wanted IdentityAgent: its socket, null for none, or `usualAgent` (SSH_AUTH_SOCK; on Windows also the OpenSSH pipe, then Pageant)
+ * Requests the agent's keys, with a 2 s timeout.
+ * @param identityAgent a socket path, null for no agent, or `DEFAULT_AGENT` (SSH_AUTH_SOCK; on Windows, followed
+ * by the OpenSSH pipe and Pageant)
  */
 export async function findAgent(
-  wanted: string | null,
+  identityAgent: string | null,
   deps: Pick<LinkDeps, 'env' | 'platform'>,
 ): Promise<FoundAgent | NoAgent> {
-  if (wanted === null) return { agent: null, reason: 'IdentityAgent of the ssh configuration is none' }
-  const address = wanted === usualAgent ? await agentAddress(deps) : wanted
+  if (identityAgent === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
+  const address = identityAgent === DEFAULT_AGENT ? await agentAddress(deps) : identityAgent
   if (address === null) return { agent: null, reason: 'SSH_AUTH_SOCK is not set' }
   const agent = ssh2.createAgent(address)
   return new Promise((resolve) => {
-    const give = (reason: string): void => resolve({ agent: null, reason })
-    const timer = setTimeout(() => give(`the agent at ${address} does not answer`), 2000)
+    const respond = (reason: string): void => resolve({ agent: null, reason })
+    const timer = setTimeout(() => respond(`the agent at ${address} is not responding`), 2000)
     agent.getIdentities((error, keys) => {
       clearTimeout(timer)
-      if (error) give(`no agent answers at ${address}`)
-      else resolve({ agent, keys: (keys ?? []).flatMap(parsed) })
+      if (error) respond(`no agent is listening on ${address}`)
+      else resolve({ agent, keys: (keys ?? []).flatMap(parseListedKey) })
     })
   })
 }
 
-/** As ssh2 has agents give them. */
+/** The key formats that ssh2 agents can return. */
 type ListedKey = string | Buffer | ParsedKey | { readonly pubKey: ListedKey }
 
-function parsed(key: ListedKey): ParsedKey[] {
-  if (typeof key === 'object' && 'pubKey' in key) return parsed(key.pubKey)
+function parseListedKey(key: ListedKey): ParsedKey[] {
+  if (typeof key === 'object' && 'pubKey' in key) return parseListedKey(key.pubKey)
   const read = ssh2.utils.parseKey(key)
   return read instanceof Error ? [] : [read]
 }
 
-/** The keys of these files that an agent holds, in the files' order, and the files whose keys it does not hold. */
-export async function keysOfFiles(
+/** Splits key files into the keys that the agent holds, in file order, and the remaining files. */
+export async function matchAgentKeys(
   files: readonly string[],
   found: FoundAgent | NoAgent,
 ): Promise<{ readonly held: readonly ParsedKey[]; readonly others: readonly string[] }> {
   if (found.agent === null) return { held: [], others: files }
   const held = new Map<string, ParsedKey>()
   for (const file of files) {
-    const wanted = await publicKeyOf(file)
-    const key = found.keys.find((each) => wanted?.equals(each.getPublicSSH()) === true)
+    const publicKey = await readPublicKey(file)
+    const key = found.keys.find((each) => publicKey?.equals(each.getPublicSSH()) === true)
     if (key !== undefined) held.set(file, key)
   }
   return { held: [...new Set(held.values())], others: files.filter((each) => !held.has(each)) }
 }
 
-/** An agent that shows only one of its keys, and remembers whether it was asked to sign with it: only accepted keys are. */
+/** Exposes a single agent key and records whether it signed, which only happens if the server accepts the key. */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   readonly #agent: BaseAgent
   readonly #key: ParsedKey
@@ -84,8 +84,8 @@ export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
     this.#key = key
   }
 
-  getIdentities(give: IdentityCallback<ParsedKey>): void {
-    give(null, [this.#key])
+  getIdentities(respond: IdentityCallback<ParsedKey>): void {
+    respond(null, [this.#key])
   }
 
   sign(key: ParsedKey, data: Buffer, options: SigningRequestOptions | SignCallback, done?: SignCallback) {

@@ -1,16 +1,16 @@
-// One SSH channel as a socket that node:http can use: it buffers until the channel is open, and dies when told to.
+// Adapts an SSH channel to a socket for node:http. It buffers writes until the channel is open.
 import { Duplex } from 'node:stream'
 import type { Channel } from './hopClient.ts'
 
-const maxStderr = 4096
+const MAX_STDERR_CHARS = 4096
 
-/** A remote command that ended before it answered, as `docker system dial-stdio` does where it cannot reach the engine. */
+/** A remote command exited without output, as `docker system dial-stdio` does if it cannot reach Docker. */
 export class CommandEnded extends Error {
   readonly exitCode: number | null
   readonly stderr: string
 
   constructor(exitCode: number | null, stderr: string) {
-    super(`the remote command ended with ${exitCode === null ? 'a signal' : `code ${exitCode}`}`)
+    super(`the remote command exited with ${exitCode === null ? 'a signal' : `code ${exitCode}`}`)
     this.name = 'CommandEnded'
     this.exitCode = exitCode
     this.stderr = stderr
@@ -18,25 +18,25 @@ export class CommandEnded extends Error {
 }
 
 /**
- * ssh2's own channel is no socket: its destroy() waits for the other side, and it lacks what node:http calls.
- * `open` is asked for the channel at once; its signal fires when the socket is destroyed before.
+ * An ssh2 channel cannot be used directly: its destroy() waits for the peer, and it lacks methods that node:http
+ * calls. `open` is called immediately, and its signal aborts if the socket is destroyed first.
  */
 export class ChannelSocket extends Duplex {
-  readonly #abandon = new AbortController()
+  readonly #abortOpen = new AbortController()
   #channel: Channel | null = null
   #whenOpen: (() => void) | null = null
-  #answered = false
+  #hasReceivedData = false
   #stderr = ''
 
   constructor(open: (signal: AbortSignal) => Promise<Channel>) {
     super({ allowHalfOpen: true })
-    open(this.#abandon.signal).then(
+    open(this.#abortOpen.signal).then(
       (channel) => this.#attach(channel),
       (error: unknown) => this.destroy(error instanceof Error ? error : new Error(String(error))),
     )
   }
 
-  // What node:http calls on a socket and a channel has no use for.
+  // node:http calls these socket methods, but they do not apply to a channel.
   setKeepAlive(): this {
     return this
   }
@@ -73,9 +73,9 @@ export class ChannelSocket extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    this.#abandon.abort()
+    this.#abortOpen.abort()
     this.#channel?.close()
-    this.#channel?.resume() // else what is left unread would keep the channel from closing
+    this.#channel?.resume() // Unread data would keep the channel open.
     done(error)
   }
 
@@ -92,21 +92,21 @@ export class ChannelSocket extends Duplex {
     }
     this.#channel = channel
     channel.on('data', (chunk: Buffer) => {
-      this.#answered = true
+      this.#hasReceivedData = true
       if (!this.destroyed && !this.push(chunk)) channel.pause()
     })
     channel.stderr.on('data', (chunk: Buffer) => {
-      if (this.#stderr.length < maxStderr) this.#stderr += chunk.toString('utf8')
+      if (this.#stderr.length < MAX_STDERR_CHARS) this.#stderr += chunk.toString('utf8')
     })
     channel.on('error', (error: Error) => this.destroy(error))
     channel.on('end', () => {
-      // A command's end is judged by its exit code, which comes after.
+      // For a command, wait for the exit code, which arrives later.
       if (channel.type !== 'session') this.push(null)
     })
-    // A command's status comes along; 'exit' may have been there before this listener.
+    // Take the exit code from 'close', because 'exit' may have fired before the listeners were attached.
     channel.on('close', (exitCode?: number | null) => {
       if (this.destroyed) return
-      if (exitCode !== undefined && !this.#answered)
+      if (exitCode !== undefined && !this.#hasReceivedData)
         this.destroy(new CommandEnded(exitCode, this.#stderr.trim()))
       else if (this.readableEnded) this.destroy()
       else {

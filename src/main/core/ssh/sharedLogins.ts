@@ -1,129 +1,133 @@
-// Asks the user once for all ways that need the same login: whoever comes later uses the session that the answer opened.
+// Prompts the user only once per login. Other connections that need the same login reuse the session.
 import { AppError } from '../../../shared/errors.ts'
 import { hopName } from '../endpoints/endpoint.ts'
-import type { WayHop } from './configuredWay.ts'
+import type { RouteHop } from './sshRoute.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { Ask, Attempt } from '../endpoints/linkDeps.ts'
+import type { PromptUser, Attempt } from '../endpoints/linkDeps.ts'
 import type { SshSession } from './sshSession.ts'
 
 type Outcome = 'over' | 'gaveUp'
 
-/** By place. */
-const open = new Map<string, SshSession>()
-/** The logins for which the user is being asked. */
-const asking = new Map<string, Promise<Outcome>>()
+/** Keyed by `getSessionKey`. */
+const sharedSessions = new Map<string, SshSession>()
+/** Logins that are waiting for the user to answer a prompt. */
+const pendingPrompts = new Map<string, Promise<Outcome>>()
 
-interface Wanted {
-  /** The hops up to this login, itself the last. */
-  readonly way: readonly WayHop[]
-  /** Their passwords and passphrases, as far as they are known. */
+interface LoginRequest {
+  /** The hops up to and including this login. */
+  readonly way: readonly RouteHop[]
+  /** The password or passphrase of each hop, or null if unknown. */
   readonly secrets: ReadonlyArray<string | null>
 }
 
-/** Whether the key that this hop showed may be trusted. */
-type Trusts = (hop: WayHop, key: HostKey) => Promise<boolean>
+type HostKeyCheck = (hop: RouteHop, key: HostKey) => Promise<boolean>
 
-/** One login, unless another asks the same question or has had it answered. */
+/** Logs in, or joins another connection that has completed or is prompting for the same login. */
 export class SharedLogin {
-  readonly ask: Ask | null
-  readonly #place: string
-  readonly #way: Wanted['way']
-  readonly #trustsKey: Trusts
+  readonly ask: PromptUser | null
+  readonly #key: string
+  readonly #route: LoginRequest['way']
+  readonly #trustsKey: HostKeyCheck
   readonly #attempt: Attempt
-  #tell: ((outcome: Outcome) => void) | null = null
-  /** What another opened while this login was at its question. */
-  #instead: SshSession | null = null
+  #settlePrompt: ((outcome: Outcome) => void) | null = null
+  /** A session that another connection opened while this login was about to prompt. */
+  #joinedSession: SshSession | null = null
 
-  constructor(wanted: Wanted, trusts: Trusts, attempt: Attempt) {
-    this.#way = wanted.way
+  constructor(request: LoginRequest, trusts: HostKeyCheck, attempt: Attempt) {
+    this.#route = request.way
     this.#trustsKey = trusts
     this.#attempt = attempt
-    this.#place = placeOf(wanted)
+    this.#key = getSessionKey(request)
     const { ask } = attempt
     this.ask =
       ask &&
       (async (question) => {
-        if (this.#tell === null) {
-          this.#instead = await this.#join(true)
-          if (this.#instead) throw new AppError('cancelled', 'Another connection has logged in there.')
+        if (this.#settlePrompt === null) {
+          this.#joinedSession = await this.#join(true)
+          if (this.#joinedSession)
+            throw new AppError('cancelled', 'Another connection has already logged in to this server.')
         }
         const answers = await ask(question)
-        if (answers === null) this.#tell?.('gaveUp')
+        if (answers === null) this.#settlePrompt?.('gaveUp')
         return answers
       })
   }
 
-  /** The session of others, one use of it; null where there is none that answers. */
-  async present(): Promise<SshSession | null> {
-    const known = open.get(this.#place)
-    if (known === undefined || !(await this.#trusts(known)) || !(await known.answers())) return null
-    return known.join() ? known : null
+  /** Takes a reference to an existing shared session. Returns null if none is responding. */
+  async joinExisting(): Promise<SshSession | null> {
+    const known = sharedSessions.get(this.#key)
+    if (known === undefined || !(await this.#trusts(known)) || !(await known.isResponding())) return null
+    return known.acquire() ? known : null
   }
 
-  /** That of others, waiting for the answer they are asked for, else the one that `logIn` opens. */
+  /** Joins a shared session, waiting for its prompt if necessary, or else calls `logIn`. */
   async open(logIn: () => Promise<SshSession>): Promise<SshSession> {
     const others = await this.#join(false)
     if (others) return others
     try {
       const session = await logIn()
-      if (this.#tell) this.#share(session)
+      if (this.#settlePrompt) this.#share(session)
       return session
     } catch (error) {
-      if (this.#attempt.signal.aborted) this.#instead?.leave()
-      else if (this.#instead) return this.#instead
-      // Nobody could answer here, or the server lost its patience while others were asked.
-      else if (this.#tell === null && asking.has(this.#place)) {
+      if (this.#attempt.signal.aborted) this.#joinedSession?.release()
+      else if (this.#joinedSession) return this.#joinedSession
+      // This attempt could not prompt, or the server timed out while another connection was prompting.
+      else if (this.#settlePrompt === null && pendingPrompts.has(this.#key)) {
         const answered = await this.#join(false)
         if (answered) return answered
       }
       throw error
     } finally {
-      this.#tell?.('over')
+      this.#settlePrompt?.('over')
     }
   }
 
   #share(session: SshSession): void {
     session.isShared = true
-    open.set(this.#place, session)
+    sharedSessions.set(this.#key, session)
     session.onEnd(() => {
-      if (open.get(this.#place) === session) open.delete(this.#place)
+      if (sharedSessions.get(this.#key) === session) sharedSessions.delete(this.#key)
     })
   }
 
-  /** @param claim where nobody is at it, this login is from now on @throws AppError cancelled, or the signal's reason */
+  /**
+   * @param claim whether to take ownership of the prompt if no other login has it
+   * @throws AppError cancelled, or the signal's reason
+   */
   async #join(claim: boolean): Promise<SshSession | null> {
     for (;;) {
-      const known = open.get(this.#place)
-      const session = await this.present()
+      const known = sharedSessions.get(this.#key)
+      const session = await this.joinExisting()
       if (session) return session
-      if (open.get(this.#place) !== known) continue
-      const others = asking.get(this.#place)
+      if (sharedSessions.get(this.#key) !== known) continue
+      const others = pendingPrompts.get(this.#key)
       if (others === undefined) {
         if (claim) this.#claim()
         return null
       }
       const name = this.#name()
-      this.#attempt.onStep(`Waiting for your answer to ${name}`)
-      const wait = (): Promise<Outcome> => until(others, this.#attempt.signal)
-      const outcome = await (this.#attempt.ask ? this.#attempt.unhurried(wait) : wait())
-      if (outcome === 'gaveUp') throw new AppError('cancelled', `The questions of ${name} were not answered.`)
+      this.#attempt.onStep(`Waiting for you to answer the login prompt for ${name}`)
+      const wait = (): Promise<Outcome> => raceAbort(others, this.#attempt.signal)
+      const outcome = await (this.#attempt.ask ? this.#attempt.withTimeoutPaused(wait) : wait())
+      if (outcome === 'gaveUp')
+        throw new AppError('cancelled', `The login prompt for ${name} was not answered.`)
     }
   }
 
   #claim(): void {
-    const place = this.#place
+    const key = this.#key
     const outcome = new Promise<Outcome>((resolve) => {
-      this.#tell = (told) => {
-        asking.delete(place)
-        resolve(told)
+      this.#settlePrompt = (result) => {
+        pendingPrompts.delete(key)
+        resolve(result)
       }
     })
-    asking.set(place, outcome)
+    pendingPrompts.set(key, outcome)
   }
 
   async #trusts(session: SshSession): Promise<boolean> {
     let at: SshSession | null = session
-    for (const hop of [...this.#way].reverse()) {
+    for (const hop of [...this.#route].reverse()) {
       if (!at?.hostKey || !(await this.#trustsKey(hop, at.hostKey))) return false
       at = at.before
     }
@@ -131,13 +135,13 @@ export class SharedLogin {
   }
 
   #name(): string {
-    const last = this.#way.at(-1)
+    const last = this.#route.at(-1)
     return last ? hopName(last.hop) : 'the server'
   }
 }
 
-/** The same machine by the same way, and the same login proven alike. */
-const placeOf = ({ way, secrets }: Wanted): string =>
+/** Sessions are shared only if the route, users and credentials all match. */
+const getSessionKey = ({ way, secrets }: LoginRequest): string =>
   JSON.stringify(
     way.map(({ host, port, hop, proxyCommand }, at) => [
       host,
@@ -148,7 +152,7 @@ const placeOf = ({ way, secrets }: Wanted): string =>
     ]),
   )
 
-function until<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+function raceAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
     if (signal.aborted) return stop()

@@ -1,4 +1,4 @@
-// The greeting timeout of an SSH login, on a socket in memory and a fake clock.
+// Tests the SSH banner timeout with an in-memory socket and fake timers.
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
@@ -12,13 +12,13 @@ const hop: HopLogin = {
   user: 'ann',
   pinned: null,
   index: 1,
-  record: { verdict: () => ({ kind: 'unknown' }), algorithms: ['ssh-ed25519'], vouched: false },
+  record: { verdict: () => ({ kind: 'unknown' }), algorithms: ['ssh-ed25519'], isPinnedElsewhere: false },
   login: {
     next: () => false,
-    refusal: () => new AppError('ssh.authFailed', 'Refused.'),
-    keysRefused: () => 0,
-    givenUp: new AbortController().signal,
-    leftToSsh: async () => null,
+    getError: () => new AppError('ssh.authFailed', 'Refused.'),
+    countRejectedKeys: () => 0,
+    canceled: new AbortController().signal,
+    getSystemSshFallback: async () => null,
   },
 }
 

@@ -1,119 +1,119 @@
-// One login at an SSH server, which carries every way that leads through it.
+// An authenticated SSH session, shared by all routes that go through it.
 import type net from 'node:net'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
 import type { PipeChannel } from './pipeChannel.ts'
 
-/** The TCP connection, or the ProxyCommand, that carries the first login of a way. */
-export type Carrier = net.Socket | PipeChannel
+/** The TCP socket or ProxyCommand underneath the first hop. */
+export type SshTransport = net.Socket | PipeChannel
 
-interface SessionParts {
+interface SessionOptions {
   readonly client: HopClient
-  /** The login at the jump host before it, one use of which passes to this session; null for the first. */
+  /** The previous hop's session, or null for the first hop. This session takes over one reference to it. */
   readonly before: SshSession | null
-  readonly carrier: Carrier
+  readonly carrier: SshTransport
   readonly hostKey: HostKey | null
 }
 
-/** After a silence, a session that cost the user an answer is kept for so long: it may speak again. Milliseconds. */
-const silentMs = 5 * 60_000
-/** A session answers by then; milliseconds. */
-const answerMs = 3000
+/** How long to keep an unresponsive session that required a prompt, in case it recovers. */
+const UNRESPONSIVE_GRACE_MS = 5 * 60_000
+const PING_TIMEOUT_MS = 3000
 
-/** Ends when its last user leaves. */
+/** Reference counted: the session closes when the last reference is released. */
 export class SshSession {
   readonly client: HopClient
   readonly before: SshSession | null
-  readonly carrier: Carrier
+  readonly carrier: SshTransport
   readonly hostKey: HostKey | null
-  /** The user answered a question for it: whoever wants the same login uses this one. */
+  /** Set if the login required a prompt. Other connections with the same login then reuse this session. */
   isShared = false
-  /** Whether sockets there were forwarded: requests to the engine then take none of sshd's sessions. */
+  /** Whether socket forwarding works. If so, Docker requests do not count against sshd's MaxSessions. */
   forwardsSockets = false
   readonly #listeners = new Set<() => void>()
-  readonly #forgetBefore: () => void
-  #uses = 1
-  #isOver = false
-  #silence: NodeJS.Timeout | null = null
+  readonly #unsubscribePrevious: () => void
+  #refCount = 1
+  #isClosed = false
+  #graceTimer: NodeJS.Timeout | null = null
 
-  constructor({ client, before, carrier, hostKey }: SessionParts) {
+  constructor({ client, before, carrier, hostKey }: SessionOptions) {
     this.client = client
     this.before = before
     this.carrier = carrier
     this.hostKey = hostKey
     const lost = (): void => {
-      if (this.#isOver) return
-      this.#isOver = true
-      this.#tellEnd()
-      if (this.#uses === 0) this.before?.leave(true)
+      if (this.#isClosed) return
+      this.#isClosed = true
+      this.#notifyEnd()
+      if (this.#refCount === 0) this.before?.release(true)
     }
     client.onEnd(lost)
-    this.#forgetBefore = before?.onEnd(lost) ?? (() => {})
+    this.#unsubscribePrevious = before?.onEnd(lost) ?? (() => {})
   }
 
-  /** Another login there, or at a jump host before it, would ask the user again. */
-  get costsAnswer(): boolean {
-    return this.isShared || (this.before?.costsAnswer ?? false)
+  /** Whether reconnecting to this host or one of its jump hosts would prompt the user again. */
+  get requiresPrompt(): boolean {
+    return this.isShared || (this.before?.requiresPrompt ?? false)
   }
 
-  get isOver(): boolean {
-    return this.#isOver
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
-  /** Calls when it, or one that it goes through, has ended. Returns the unsubscribe. */
+  /** The listener is called when this session or a jump host's session ends. Returns an unsubscribe function. */
   onEnd(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** One more user; false where it has ended. */
-  join(): boolean {
-    if (this.#isOver) return false
-    if (this.#silence) clearTimeout(this.#silence)
-    this.#silence = null
-    this.#uses += 1
+  /** Adds a reference. Returns false if the session is closed. */
+  acquire(): boolean {
+    if (this.#isClosed) return false
+    if (this.#graceTimer) clearTimeout(this.#graceTimer)
+    this.#graceTimer = null
+    this.#refCount += 1
     return true
   }
 
-  /** @param isSilent nothing is heard from there: no goodbye is said */
-  leave(isSilent = false): void {
-    this.#uses -= 1
-    if (this.#uses > 0) return
-    if (this.#isOver) this.before?.leave(isSilent)
-    else if (isSilent && this.isShared) this.#silence = setTimeout(() => this.#end(true), silentMs).unref()
+  /** @param isSilent the peer is not responding, so no disconnect message is sent */
+  release(isSilent = false): void {
+    this.#refCount -= 1
+    if (this.#refCount > 0) return
+    if (this.#isClosed) this.before?.release(isSilent)
+    else if (isSilent && this.isShared)
+      this.#graceTimer = setTimeout(() => this.#end(true), UNRESPONSIVE_GRACE_MS).unref()
     else this.#end(isSilent)
   }
 
-  async answers(): Promise<boolean> {
-    if (this.#isOver) return false
+  async isResponding(): Promise<boolean> {
+    if (this.#isClosed) return false
     return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), answerMs)
+      const timer = setTimeout(() => resolve(false), PING_TIMEOUT_MS)
       try {
         this.client.ping(() => {
           clearTimeout(timer)
-          resolve(!this.#isOver)
+          resolve(!this.#isClosed)
         })
       } catch {
-        resolve(false) // it is just ending
+        resolve(false) // The session is closing.
       }
     })
   }
 
   #end(isSilent: boolean): void {
-    this.#isOver = true
+    this.#isClosed = true
     if (isSilent) this.client.destroy()
     else this.client.end()
-    this.#tellEnd()
-    if (this.before) return this.before.leave(isSilent)
+    this.#notifyEnd()
+    if (this.before) return this.before.release(isSilent)
     if (isSilent) return void this.carrier.destroy()
-    // A dead peer never answers the goodbye: what is still open a moment later is cut.
-    const cut = setTimeout(() => this.carrier.destroy(), 200)
-    this.carrier.once('close', () => clearTimeout(cut))
+    // A dead peer never acknowledges the disconnect, so destroy the socket after a short delay.
+    const destroyTimer = setTimeout(() => this.carrier.destroy(), 200)
+    this.carrier.once('close', () => clearTimeout(destroyTimer))
   }
 
-  #tellEnd(): void {
-    if (this.#silence) clearTimeout(this.#silence)
-    this.#forgetBefore()
+  #notifyEnd(): void {
+    if (this.#graceTimer) clearTimeout(this.#graceTimer)
+    this.#unsubscribePrevious()
     for (const listener of this.#listeners) listener()
   }
 }

@@ -1,4 +1,4 @@
-// What `ssh HOST` would do, as `ssh -G` says it: address, keys, agent, jump hosts, known_hosts.
+// Resolves a host's effective SSH settings with `ssh -G`: address, keys, agent, jump hosts and known_hosts files.
 import { isAbsolute, join } from 'node:path'
 import { expandPath } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
@@ -9,15 +9,15 @@ import {
   configuredOptions,
   isHomeOfAccount,
   isNamedHost,
-  namedHosts,
-  osLogin,
+  listNamedHosts,
+  getOsUsername,
   type SshOptions,
 } from './sshConfig.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
+type SshSettingsDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
 
-/** Whose settings are wanted; without a login the one of the configuration. */
-interface Wanted {
+/** If `user` is null, the user from the SSH config applies. */
+interface HopTarget {
   readonly host: string
   readonly port: number
   readonly user: string | null
@@ -27,65 +27,73 @@ export interface SshSettings {
   readonly hostName: string
   readonly port: number
   readonly user: string
-  /** In the order in which ssh offers them; the usual ones where the configuration names none. */
+  /** In the order that ssh offers them. Falls back to the default keys if none are configured. */
   readonly identityFiles: readonly string[]
   readonly certificateFiles: readonly string[]
-  /** No other keys are to be offered, whatever the agent holds. */
+  /** If true, other keys in the agent are not offered. */
   readonly identitiesOnly: boolean
-  /** The agent's socket; `usualAgent` without a choice, null for none. */
+  /** The agent's socket path, `DEFAULT_AGENT` if unset, or null if disabled. */
   readonly identityAgent: string | null
-  /** The name under which known_hosts holds the key; null for the host's own. */
+  /** The name to look up in known_hosts, or null to use the hostname. */
   readonly hostKeyAlias: string | null
-  /** Null where there is no ssh to ask: the usual ones. */
+  /** Null if ssh is not installed, in which case the default files apply. */
   readonly knownHostsFiles: readonly string[] | null
-  /** As in `ops@bastion:2200`, in order. */
+  /** Jump hosts in order, for example `ops@bastion:2200`. */
   readonly proxyJump: readonly string[]
-  /** For a shell, with its tokens replaced; null where a jump host or nothing leads there. */
+  /** A shell command with its tokens expanded. Null if unset or if ProxyJump is used. */
   readonly proxyCommand: string | null
-  /** Options that this app does not follow, as the configuration names them. */
-  readonly notFollowed: readonly string[]
+  /** The names of configured options that Swarmdeck does not support. */
+  readonly unsupportedOptions: readonly string[]
 }
 
-/** The agent that SSH_AUTH_SOCK names, or Windows has. */
-export const usualAgent = 'SSH_AUTH_SOCK'
+/** Selects the agent at SSH_AUTH_SOCK, or the default agent on Windows. */
+export const DEFAULT_AGENT = 'SSH_AUTH_SOCK'
 
-/** Key files that ssh tries by itself. */
-const usualKeys = ['id_rsa', 'id_ecdsa', 'id_ecdsa_sk', 'id_ed25519', 'id_ed25519_sk', 'id_xmss', 'id_dsa']
+/** The key files that ssh tries by default. */
+const defaultKeyNames = [
+  'id_rsa',
+  'id_ecdsa',
+  'id_ecdsa_sk',
+  'id_ed25519',
+  'id_ed25519_sk',
+  'id_xmss',
+  'id_dsa',
+]
 
-/** The files that the configuration names, without those that ssh tries anyway. */
-export const namedIdentities = ({ identityFiles }: SshSettings, homeDir: string): readonly string[] =>
-  identityFiles.filter((file) => !usualKeys.some((name) => file === join(homeDir, '.ssh', name)))
+/** Returns the configured key files, excluding the defaults. */
+export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: string): readonly string[] =>
+  identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * The settings for one hop. A port other than 22 counts as given. An address that no Host names, but to which an alias leads
- * with the same login and port, has the settings of that alias: connections saved by earlier versions hold such addresses.
+ * A port other than 22 is treated as explicit. If no Host line matches the address but an alias resolves to it with
+ * the same user and port, that alias's settings apply, because earlier versions saved the resolved address.
  */
-export async function sshSettings(hop: Wanted, deps: Facts): Promise<SshSettings> {
+export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)
   const name = (await aliasOf({ ...hop, host }, deps)) ?? host
-  return settingsFrom(await askSsh({ ...hop, host: name }, deps), { ...hop, host: name }, deps)
+  return settingsFrom(await querySshOptions({ ...hop, host: name }, deps), { ...hop, host: name }, deps)
 }
 
-async function aliasOf(hop: Wanted, deps: Facts): Promise<string | null> {
+async function aliasOf(hop: HopTarget, deps: SshSettingsDeps): Promise<string | null> {
   if (hop.user === null || (await isNamedHost(hop.host, deps))) return null
-  const one = (options: SshOptions, name: string): string | undefined => options.get(name)?.[0]
-  const found = (await namedHosts(deps)).find(
+  const getOption = (options: SshOptions, name: string): string | undefined => options.get(name)?.[0]
+  const found = (await listNamedHosts(deps)).find(
     ({ options }) =>
-      one(options, 'hostname') === hop.host &&
-      (one(options, 'user') ?? osLogin(deps)) === hop.user &&
-      Number(one(options, 'port') ?? 22) === hop.port,
+      getOption(options, 'hostname') === hop.host &&
+      (getOption(options, 'user') ?? getOsUsername(deps)) === hop.user &&
+      Number(getOption(options, 'port') ?? 22) === hop.port,
   )
   return found?.alias ?? null
 }
 
-/** A command of the configuration (Match exec) may take its time, but not for ever; milliseconds. */
-const longestMs = 5000
-/** Many machines behind one jump host ask for the same within a moment; milliseconds. */
-const keptMs = 1000
-const asked = new Map<string, Promise<SshOptions>>()
+/** Allows time for `Match exec` commands in the config. */
+const SSH_TIMEOUT_MS = 5000
+/** Servers behind the same jump host request its settings at almost the same time. */
+const CACHE_TTL_MS = 1000
+const optionsCache = new Map<string, Promise<SshOptions>>()
 
-function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
-  const words = [
+function querySshOptions(hop: HopTarget, deps: SshSettingsDeps): Promise<SshOptions> {
+  const args = [
     '-G',
     ...(isHomeOfAccount(deps.homeDir) ? [] : ['-F', join(deps.homeDir, '.ssh', 'config')]),
     ...(hop.user === null ? [] : ['-l', hop.user]),
@@ -93,15 +101,15 @@ function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
     '--',
     hop.host,
   ]
-  const key = JSON.stringify(words)
-  const known = asked.get(key)
+  const key = JSON.stringify(args)
+  const known = optionsCache.get(key)
   if (known) return known
   const warn = (reason: string): null => {
     deps.log('warn', 'ssh cannot read its configuration', { host: hop.host, reason })
     return null
   }
   // A missing ssh or a missing configuration file needs no warning.
-  const answer = runProcess(['ssh', ...words], { env: deps.env, timeoutMs: longestMs })
+  const result = runProcess(['ssh', ...args], { env: deps.env, timeoutMs: SSH_TIMEOUT_MS })
     .then(
       ({ code, stdout, stderr, stopped }) => {
         if (code === 0) return stdout
@@ -111,12 +119,12 @@ function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
       (error: unknown) => (isProgramMissing(error) ? null : warn(String(error))),
     )
     .then((text) => (text === null ? configuredOptions(hop.host, deps) : parseOptions(text)))
-  asked.set(key, answer)
-  setTimeout(() => asked.delete(key), keptMs).unref()
-  return answer
+  optionsCache.set(key, result)
+  setTimeout(() => optionsCache.delete(key), CACHE_TTL_MS).unref()
+  return result
 }
 
-/** The output of `ssh -G`: an option a line, some of them on several lines. Pure. */
+/** Parses the output of `ssh -G`, which has one option per line. Options may repeat. */
 export function parseOptions(text: string): SshOptions {
   const options = new Map<string, string[]>()
   for (const line of text.split(/\r?\n/)) {
@@ -127,22 +135,22 @@ export function parseOptions(text: string): SshOptions {
   return options
 }
 
-/** What the options mean for this hop. Pure but for the name of this account. */
+/** Pure, except that it looks up the OS account. */
 export function settingsFrom(
   options: SshOptions,
-  hop: Wanted,
-  deps: Pick<Facts, 'homeDir' | 'env'>,
+  hop: HopTarget,
+  deps: Pick<SshSettingsDeps, 'homeDir' | 'env'>,
 ): SshSettings {
   const all = (name: string): string[] =>
     (options.get(name) ?? []).filter((value) => value !== '' && value.toLowerCase() !== 'none')
-  const [hostNamed = hop.host] = all('hostname')
-  const [portNamed = '22'] = all('port')
+  const [configuredHost = hop.host] = all('hostname')
+  const [configuredPort = '22'] = all('port')
   const [hostKeyAlias = null] = all('hostkeyalias')
   const [jump = null] = all('proxyjump')
   const [command = null] = all('proxycommand')
-  const user = hop.user ?? all('user')[0] ?? osLogin(deps)
-  const hostName = bareHost(hostNamed)
-  const port = hop.port === 22 && /^\d{1,5}$/.test(portNamed) ? Number(portNamed) : hop.port
+  const user = hop.user ?? all('user')[0] ?? getOsUsername(deps)
+  const hostName = bareHost(configuredHost)
+  const port = hop.port === 22 && /^\d{1,5}$/.test(configuredPort) ? Number(configuredPort) : hop.port
   const tokens: Readonly<Record<string, string>> = {
     '%%': '%',
     '%d': deps.homeDir,
@@ -151,7 +159,7 @@ export function settingsFrom(
     '%n': hop.host,
     '%p': String(port),
     '%r': user,
-    '%u': osLogin(deps),
+    '%u': getOsUsername(deps),
   }
   const expand = (text: string): string => text.replace(/%[%dhknpru]/g, (token) => tokens[token] ?? token)
   const file = (text: string): string => {
@@ -160,7 +168,7 @@ export function settingsFrom(
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
     const path = expandPath(expand(named), deps.homeDir)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
-    // ssh has put the home of the account for ~, whatever HOME says.
+    // ssh expands ~ to the account's home directory and ignores HOME.
     const home = accountHome()
     return path.startsWith(`${home}/`) ? join(deps.homeDir, path.slice(home.length)) : path
   }
@@ -171,31 +179,33 @@ export function settingsFrom(
     port,
     user,
     identityFiles:
-      identityFiles.length > 0 ? identityFiles : usualKeys.map((name) => join(deps.homeDir, '.ssh', name)),
+      identityFiles.length > 0
+        ? identityFiles
+        : defaultKeyNames.map((name) => join(deps.homeDir, '.ssh', name)),
     certificateFiles: all('certificatefile').map(file),
     identitiesOnly: /^(?:yes|true)$/i.test(all('identitiesonly')[0] ?? ''),
     identityAgent: agentOf(options.get('identityagent')?.[0] ?? '', file, deps.env),
     hostKeyAlias,
-    // Several paths on one line, without the quotes that those with spaces had.
+    // `ssh -G` prints all paths on one line and does not quote those that contain spaces.
     knownHostsFiles:
       known.length === 0 ? null : known.flatMap((line) => line.split(/ (?=[/~%$]|[A-Za-z]:)/)).map(file),
     proxyJump: jump === null ? [] : jump.split(',').map((each) => expand(each.trim())),
     proxyCommand: jump === null && command !== null ? expand(command) : null,
-    notFollowed: notFollowed
+    unsupportedOptions: unsupportedOptions
       .filter(({ option, is }) => is.test(all(option.toLowerCase())[0] ?? ''))
       .map(({ option }) => option),
   }
 }
 
-const notFollowed = [
+const unsupportedOptions = [
   { option: 'GSSAPIAuthentication', is: /^yes$/i },
   { option: 'PKCS11Provider', is: /./ },
   { option: 'KnownHostsCommand', is: /./ },
 ]
 
-/** `SSH_AUTH_SOCK`, `$NAME` and `none` are ssh's own words beside a path. */
-function agentOf(value: string, file: (path: string) => string, env: Facts['env']): string | null {
+/** IdentityAgent is a path or one of the special values `SSH_AUTH_SOCK`, `$NAME` and `none`. */
+function agentOf(value: string, file: (path: string) => string, env: SshSettingsDeps['env']): string | null {
   if (value === 'none') return null
-  if (value === '' || value === 'SSH_AUTH_SOCK') return usualAgent
+  if (value === '' || value === 'SSH_AUTH_SOCK') return DEFAULT_AGENT
   return value.startsWith('$') && !value.startsWith('${') ? (env[value.slice(1)] ?? null) : file(value)
 }

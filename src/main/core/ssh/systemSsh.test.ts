@@ -1,4 +1,4 @@
-// Logins at a real sshd on loopback: certificates, FIDO keys, a code after the key, and a jump host with a low MaxStartups.
+// Runs a real sshd on loopback to test certificates, FIDO keys, second factors and a low MaxStartups.
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
@@ -12,23 +12,22 @@ import { EngineConnection } from '../docker/connection.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { osLogin } from './sshConfig.ts'
+import { getOsUsername } from './sshConfig.ts'
 import { endpointAt } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
 
 const sshd = '/usr/sbin/sshd'
 const never = new AbortController().signal
-const user = osLogin({ env: {} })
+const user = getOsUsername({ env: {} })
 
 describe.skipIf(!existsSync(sshd))('sshd', () => {
   let home = ''
   const ports = new Map<string, number>()
   const cleanUp: Array<() => unknown> = []
-  const keygen = (...words: string[]): void =>
-    void execFileSync('ssh-keygen', ['-q', ...words], { cwd: home })
+  const keygen = (...args: string[]): void => void execFileSync('ssh-keygen', ['-q', ...args], { cwd: home })
 
-  /** Starts an sshd with these options and names it in the ssh configuration. */
+  /** Starts an sshd and adds a Host entry for it to the SSH config. */
   async function start(
     name: string,
     options: readonly string[],
@@ -38,7 +37,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     const port = await freePort()
     ports.set(name, port)
     const file = join(home, `sshd-${name}`)
-    const usual = [
+    const defaults = [
       `ListenAddress 127.0.0.1:${port}`,
       `HostKey ${home}/host`,
       'PasswordAuthentication no',
@@ -48,7 +47,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       'UsePAM no',
       'PidFile none',
     ]
-    writeFileSync(file, `${[...options, ...usual].join('\n')}\n`)
+    writeFileSync(file, `${[...options, ...defaults].join('\n')}\n`)
     const server = spawn(program, ['-D', '-e', '-f', file], { stdio: ['ignore', 'ignore', 'pipe'] })
     cleanUp.push(() => server.kill())
     await once(server.stderr, 'data')
@@ -59,7 +58,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     writeFileSync(join(home, '.ssh', 'known_hosts'), `[127.0.0.1]:${port} ${type} ${key}\n`, { flag: 'a' })
   }
 
-  /** The system's own agent, with these keys. */
+  /** Starts a real ssh-agent that holds these keys. */
   async function startAgent(name: string, keys: readonly string[]): Promise<LinkDeps> {
     const socket = join(home, name)
     const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: ['ignore', 'pipe', 'ignore'] })
@@ -97,17 +96,17 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     rmSync(home, { recursive: true })
   })
 
-  const to = (host: string, more: Record<string, unknown> = {}) =>
-    endpoint.parse({ kind: 'ssh', host, user, socket: join(home, 'docker.sock'), ...more })
-  const test = (...where: Parameters<typeof to>) =>
-    testConnection(to(...where), { hops: [] }, localDeps(home), never)
+  const to = (host: string, overrides: Record<string, unknown> = {}) =>
+    endpoint.parse({ kind: 'ssh', host, user, socket: join(home, 'docker.sock'), ...overrides })
+  const test = (...args: Parameters<typeof to>) =>
+    testConnection(to(...args), { hops: [] }, localDeps(home), never)
 
-  it('that accepts only certificates leads to the engine, also as a jump host', async () => {
+  it('reaches Docker with a certificate, directly and through a jump host', async () => {
     for (const jump of [[], [{ host: 'corp', user }]])
       expect(await test('corp', { jump })).toMatchObject({ via: 'ssh-stream', nodeName: 'fake' })
   })
 
-  it('that accepts only certificates runs scripts with input, output and status', async () => {
+  it('runs scripts with input, output and an exit code over a certificate login', async () => {
     const host = openHost(localDeps(home))(to('corp'), { hops: [] })
     const shell = await host.shell(never)
     const input = 'x'.repeat(400_000)
@@ -116,7 +115,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     await host.close()
   })
 
-  it('that accepts only certificates opens a terminal that is hung up when it is closed', async () => {
+  it('opens a terminal over a certificate login and stops its process on close', async () => {
     const host = openHost(localDeps(home))(to('corp'), { hops: [] })
     const terminal = await host.terminal?.(
       ['-c', 'stty sane; tty; echo $$; cat'],
@@ -134,14 +133,14 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     await host.close()
   })
 
-  it('that refuses the certificate, too, is reported with the reason of ssh', async () => {
+  it('reports the error from ssh if the certificate is rejected', async () => {
     await expect(test('corp', { user: 'nobody' })).rejects.toMatchObject({
       code: 'ssh.authFailed',
       hint: expect.stringContaining('the certificate corp-cert.pub: Permission denied'),
     })
   })
 
-  it('that accepts a FIDO key gets it from the agent', async () => {
+  it('authenticates with a FIDO key from the agent', async () => {
     const key = securityKey()
     writeFileSync(join(home, 'finger.pub'), `${skType} ${key.blob.toString('base64')}\n`)
     const agent = net.createServer(key.answer).listen(join(home, 'agent'))
@@ -150,7 +149,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     expect(await test('finger')).toMatchObject({ nodeName: 'fake' })
   })
 
-  describe.skipIf(process.getuid?.() !== 0)('that wants a code after the key', () => {
+  describe.skipIf(process.getuid?.() !== 0)('with a one-time code as the second factor', () => {
     const codes = join('/etc/pam.d', 'swarmdeck-code')
     const agentDeps = (): LinkDeps => ({
       ...localDeps(home),
@@ -158,7 +157,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
     const opened: Array<{ close(): Promise<void> }> = []
     beforeAll(async () => {
-      // sshd takes the name of its program for that of its PAM service.
+      // sshd uses its executable name as the PAM service name.
       const program = join(home, 'swarmdeck-code')
       symlinkSync(sshd, program)
       writeFileSync(
@@ -196,7 +195,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
     afterAll(() => rmSync(codes, { force: true }))
 
-    /** Connects and answers with these codes, one a question. */
+    /** Connects and answers each prompt with the next code. */
     async function connect(target: Endpoint, ...answers: string[]): Promise<EngineConnection> {
       const link = new EngineConnection({ endpoint: target, secrets: { hops: [] }, deps: agentDeps() })
       opened.push(link)
@@ -206,25 +205,25 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       await link.ready(never)
       return link
     }
-    const timesAsked = (): number => readFileSync(join(home, 'asked'), 'utf8').length
+    const countPrompts = (): number => readFileSync(join(home, 'asked'), 'utf8').length
 
     it.each([
       ['the agent', { host: 'coded', auth: { kind: 'agent' } }],
       ['a key file', { host: 'coded', auth: { kind: 'key', path: '~/plain' } }],
       ['a certificate', { host: 'codedCorp' }],
       ['the agent, as a jump host', { host: 'inner', jump: [{ host: 'coded', user }] }],
-    ])('asks once for all, with %s', async (_, { host: name, ...more }) => {
-      const target = to(name, more)
+    ])('prompts only once for all connections, with %s', async (_, { host: name, ...overrides }) => {
+      const target = to(name, overrides)
       await connect(target, '123456')
       const host = openHost(agentDeps())(target, { hops: [] })
       opened.push(host)
       const shell = await host.shell(never)
-      expect(await shell.must('echo in', { signal: never })).toBe('in\n')
+      expect(await shell.runOrThrow('echo in', { signal: never })).toBe('in\n')
       expect((await host.engine(never)).engineVersion).toBe('28.5.1')
-      expect(timesAsked()).toBe(1)
+      expect(countPrompts()).toBe(1)
     })
 
-    it('ends what ran on a machine when its host is closed, and the session of the others stays', async () => {
+    it('closing a host stops its scripts but keeps the shared session open', async () => {
       const target = to('coded')
       const link = await connect(target, '123456')
       const host = openHost(agentDeps())(target, { hops: [] })
@@ -235,37 +234,37 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       await host.close()
       await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
       expect(await link.engine().docker.info()).toMatchObject({ Name: 'fake' })
-      expect(timesAsked()).toBe(1)
+      expect(countPrompts()).toBe(1)
     })
 
-    it('asks nothing after a silence that the session has outlived', async () => {
-      const line = await startLine(ports.get('coded') ?? 0)
-      cleanUp.push(() => line.close())
-      const at = { port: line.port, hostKeys: [readFileSync(join(home, 'host.pub'), 'utf8')] }
+    it('does not prompt again if the session survives a network outage', async () => {
+      const proxy = await startProxy(ports.get('coded') ?? 0)
+      cleanUp.push(() => proxy.close())
+      const at = { port: proxy.port, hostKeys: [readFileSync(join(home, 'host.pub'), 'utf8')] }
       const link = await connect(endpointAt(at, { user, socket: join(home, 'docker.sock') }), '123456')
-      line.cut()
+      proxy.cut()
       await vi.waitFor(() => expect(link.state.state).toBe('reconnecting'), 15_000)
-      line.heal()
+      proxy.heal()
       await vi.waitFor(() => expect(link.state.state).toBe('connected'), 15_000)
-      expect(timesAsked()).toBe(1)
+      expect(countPrompts()).toBe(1)
     }, 40_000)
 
-    it('asks again only after the session has ended, and one of two that want the same', async () => {
+    it('prompts again after the session closes, once for two concurrent connections', async () => {
       const target = to('coded')
       const first = await connect(target, '123456')
       await first.close()
       await Promise.all([connect(target, '123456'), connect(target, '123456')])
-      expect(timesAsked()).toBe(2)
+      expect(countPrompts()).toBe(2)
     })
   })
 
-  it('that hangs up after 6 of the agent’s keys is reported as such, and takes the one that is named', async () => {
+  it('reports a disconnect after 6 agent keys, and succeeds if the key is specified', async () => {
     const keys = Array.from({ length: 7 }, (_, at) => `spare${at}`)
     const deps = await startAgent('many', [...keys, 'plain'])
     const withAuth = (auth: unknown) => testConnection(to('bastion', { auth }), { hops: [] }, deps, never)
     writeFileSync(join(home, '.ssh', 'only.pub'), readFileSync(join(home, 'plain.pub')))
     expect(await withAuth({ kind: 'key', path: '~/.ssh/only.pub' })).toMatchObject({ nodeName: 'fake' })
-    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // IdentityFile names it
+    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // IdentityFile selects the key.
     await expect(
       testConnection(
         to('127.0.0.1', { port: ports.get('bastion'), user: 'nobody', auth: { kind: 'agent' } }),
@@ -281,22 +280,22 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
   })
 
-  it('that accepts three logins at once is a jump host for six', async () => {
+  it('opens six connections through a jump host that allows three concurrent logins', async () => {
     const found = await Promise.all(Array.from({ length: 6 }, () => test('inner')))
     expect(found).toHaveLength(6)
   })
 })
 
-/** A line to a port of this machine that can fall silent, as where a cable is unplugged. */
-async function startLine(to: number) {
+/** Starts a TCP proxy to a local port that can simulate an unplugged cable. */
+async function startProxy(to: number) {
   const pairs = new Set<readonly [net.Socket, net.Socket]>()
   let isCut = false
-  const server = net.createServer((near) => {
-    const far = net.connect(to, '127.0.0.1')
-    const pair = [near, far] as const
+  const server = net.createServer((client) => {
+    const upstream = net.connect(to, '127.0.0.1')
+    const pair = [client, upstream] as const
     pairs.add(pair)
     for (const end of pair) end.on('error', () => {}).once('close', () => pairs.delete(pair))
-    if (!isCut) near.pipe(far).pipe(near)
+    if (!isCut) client.pipe(upstream).pipe(client)
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -305,14 +304,14 @@ async function startLine(to: number) {
     port: typeof at === 'object' && at ? at.port : 0,
     cut: () => {
       isCut = true
-      for (const [near, far] of pairs) {
-        near.unpipe(far)
-        far.unpipe(near)
+      for (const [client, upstream] of pairs) {
+        client.unpipe(upstream)
+        upstream.unpipe(client)
       }
     },
     heal: () => {
       isCut = false
-      for (const [near, far] of pairs) near.pipe(far).pipe(near)
+      for (const [client, upstream] of pairs) client.pipe(upstream).pipe(client)
     },
     close: () => {
       for (const pair of pairs) for (const end of pair) end.destroy()
@@ -336,7 +335,7 @@ const string = (value: string | Buffer): Buffer => {
   return Buffer.concat([length, Buffer.from(value)])
 }
 
-/** An agent with a FIDO key that is touched at once (PROTOCOL.u2f, draft-ietf-sshm-ssh-agent). */
+/** Simulates an agent with a FIDO key that is touched immediately (PROTOCOL.u2f, draft-ietf-sshm-ssh-agent). */
 function securityKey() {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const raw = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url')
@@ -346,8 +345,8 @@ function securityKey() {
     const dataAt = 5 + request.readUInt32BE(1)
     const data = request.subarray(dataAt + 4, dataAt + 4 + request.readUInt32BE(dataAt))
     const touched = Buffer.from([1, 0, 0, 0, 7]) // flags and counter
-    const proof = sign(null, Buffer.concat([sha256('ssh:'), touched, sha256(data)]), privateKey)
-    return string(Buffer.concat([string(skType), string(proof), touched]))
+    const signature = sign(null, Buffer.concat([sha256('ssh:'), touched, sha256(data)]), privateKey)
+    return string(Buffer.concat([string(skType), string(signature), touched]))
   }
   const reply = (request: Buffer): Buffer => {
     if (request[0] === 11)
@@ -357,14 +356,14 @@ function securityKey() {
   return {
     blob,
     answer: (socket: net.Socket): void => {
-      let waiting = Buffer.alloc(0)
+      let buffered = Buffer.alloc(0)
       socket.on('error', () => {})
       socket.on('data', (chunk: Buffer) => {
-        waiting = Buffer.concat([waiting, chunk])
-        while (waiting.length >= 4 && waiting.length >= 4 + waiting.readUInt32BE(0)) {
-          const end = 4 + waiting.readUInt32BE(0)
-          socket.write(string(reply(waiting.subarray(4, end))))
-          waiting = waiting.subarray(end)
+        buffered = Buffer.concat([buffered, chunk])
+        while (buffered.length >= 4 && buffered.length >= 4 + buffered.readUInt32BE(0)) {
+          const end = 4 + buffered.readUInt32BE(0)
+          socket.write(string(reply(buffered.subarray(4, end))))
+          buffered = buffered.subarray(end)
         }
       })
     },

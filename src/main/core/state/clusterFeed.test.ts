@@ -1,4 +1,4 @@
-// The live picture against an engine of its own over a real socket: first reading, events, turns, lost links, problems.
+// Runs the feed against a fake engine over a real socket.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
@@ -9,7 +9,7 @@ import {
   type FakeEngine,
 } from '../../../testing/engine/fakeEngine.ts'
 import { FakeLink } from '../../../testing/state/fakeLink.ts'
-import { glance } from './health/glance.ts'
+import { summarizeCluster } from './health/clusterSummary.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
@@ -21,7 +21,13 @@ import { sleep, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-const well = { '/info': info, '/swarm': swarm, '/nodes': nodes, '/services': services, '/networks': networks }
+const healthyBodies = {
+  '/info': info,
+  '/swarm': swarm,
+  '/nodes': nodes,
+  '/services': services,
+  '/networks': networks,
+}
 const web = services.filter((each) => each.Spec.Name === 'read_web')
 const [webId = ''] = web.map((each) => each.ID)
 const event = (action: string, id: string): object => ({
@@ -35,18 +41,22 @@ const event = (action: string, id: string): object => ({
 let fake: FakeEngine
 let link: FakeLink
 let feed: ClusterFeed
-let ending: AbortController
+let controller: AbortController
 
 beforeEach(async () => {
   fake = await fakeEngine(
-    bodiesByPath({ ...well, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) }),
+    bodiesByPath({
+      ...healthyBodies,
+      '/services': web,
+      '/tasks': tasks.filter((t) => t.ServiceID === webId),
+    }),
   )
   link = new FakeLink(fake.engine)
   feed = new ClusterFeed(link, () => {})
-  ending = new AbortController()
+  controller = new AbortController()
 })
 afterEach(async () => {
-  ending.abort()
+  controller.abort()
   feed.close()
   await fake.close()
 })
@@ -56,18 +66,18 @@ const streams = (): string[] => fake.urls().filter((each) => each.startsWith('/e
 function collect(): ClusterChange[] {
   const changes: ClusterChange[] = []
   const watching = async (): Promise<void> => {
-    for await (const change of feed.watch(ending.signal)) changes.push(change)
+    for await (const change of feed.watch(controller.signal)) changes.push(change)
   }
   void watching()
   return changes
 }
 
-describe('the live picture', () => {
-  it('is read whole once the link connects, and told whole to whoever watches', async () => {
+describe('the cluster feed', () => {
+  it('syncs on connect and sends watchers the full state', async () => {
     const changes = collect()
     await eventually(() => expect(changes[0]).toMatchObject({ reset: true, synced: false }))
     link.connect()
-    const state = await feed.synced(ending.signal)
+    const state = await feed.synced(controller.signal)
     expect(state.nodes.size).toBe(3)
     expect([...state.services.values()][0]?.name).toBe('read_web')
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
@@ -75,9 +85,9 @@ describe('the live picture', () => {
     expect(changes.at(-1)?.health?.overall).toBe('healthy')
   })
 
-  it('asks for the whole task list once and never on a timer', async () => {
+  it('requests the full task list once and never polls it', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     await eventually(
       () => expect(fake.urls().filter((each) => each.startsWith('/services')).length).toBeGreaterThan(2),
       8000,
@@ -86,7 +96,7 @@ describe('the live picture', () => {
     expect(fake.urls().some((each) => each.startsWith('/tasks?filters={"service":['))).toBe(true)
   })
 
-  it('gives the services of a swarm whose tasks take long before these are read', async () => {
+  it('returns the services early if the tasks are slow to load', async () => {
     const changes = collect()
     const late = Promise.withResolvers<unknown>()
     fake.stub(
@@ -94,31 +104,31 @@ describe('the live picture', () => {
       late.promise.then((body) => ({ body })),
     )
     link.connect()
-    const early = await feed.current(ending.signal)
+    const early = await feed.current(controller.signal)
     expect([...early.services.values()]).toMatchObject([{ name: 'read_web', health: 'running' }])
     expect(early).toMatchObject({ synced: false, tasks: new Map() })
     await eventually(() => expect(changes.at(-1)).toMatchObject({ synced: false, services: [{ id: webId }] }))
     late.resolve(tasks.filter((t) => t.ServiceID === webId))
-    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
+    expect((await feed.synced(controller.signal)).tasks.size).toBeGreaterThan(0)
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
   })
 
-  it('asks a large swarm for its tasks only once its services are given', async () => {
+  it('publishes the services of a large swarm before it requests the tasks', async () => {
     const counts = { RunningTasks: 30_000, DesiredTasks: 30_000 }
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, Nodes: 500 } } })
     fake.stub('/services', { body: web.map((each) => ({ ...each, ServiceStatus: counts })) })
-    let askedBefore: readonly string[] | undefined
+    let earlierUrls: readonly string[] | undefined
     feed.onDifference((change) => {
-      if (change.services?.length === 1) askedBefore ??= fake.urls()
+      if (change.services?.length === 1) earlierUrls ??= fake.urls()
     })
     link.connect()
-    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
-    expect(askedBefore).toContain('/services?status=true')
-    expect(askedBefore).not.toContain('/tasks')
+    expect((await feed.synced(controller.signal)).tasks.size).toBeGreaterThan(0)
+    expect(earlierUrls).toContain('/services?status=true')
+    expect(earlierUrls).not.toContain('/tasks')
     expect(fake.urls()).toContain('/tasks')
   })
 
-  describe('of a large swarm that nobody asks for', () => {
+  describe('for a large, unwatched swarm', () => {
     const [lost = '', ...others] = nodes.map(({ ID }) => ID)
     const serve = (down: string | null): void => {
       const all = [lost, ...others, 'fourth'].map((ID, at) => {
@@ -127,7 +137,7 @@ describe('the live picture', () => {
       })
       fake.stub('/nodes', { body: all })
     }
-    const asked = (): string[] => fake.urls().filter((each) => each.startsWith('/tasks'))
+    const requests = (): string[] => fake.urls().filter((each) => each.startsWith('/tasks'))
     beforeEach(() => {
       const ServiceStatus = { RunningTasks: 300, DesiredTasks: 300 }
       const settled = Array.from({ length: 80 }, (_, at) => ({
@@ -140,38 +150,38 @@ describe('the live picture', () => {
       serve(null)
     })
 
-    it('is judged without the tasks of settled services, which are read when somebody asks', async () => {
+    it('evaluates health without the tasks of stable services, and loads them on demand', async () => {
       link.connect()
-      const state = await feed.glanced(ending.signal)
-      expect(glance('large', state)).toMatchObject({
+      const state = await feed.partiallySynced(controller.signal)
+      expect(summarizeCluster('large', state)).toMatchObject({
         overall: 'healthy',
         figures: { phases: { running: 24_003 } },
       })
-      expect(asked()).not.toContain('/tasks')
+      expect(requests()).not.toContain('/tasks')
       const changes = collect()
-      expect((await feed.synced(ending.signal)).partial).toBeUndefined()
-      expect(asked()).toContain('/tasks')
+      expect((await feed.synced(controller.signal)).partial).toBeUndefined()
+      expect(requests()).toContain('/tasks')
       await eventually(() => expect(changes.at(-1)?.synced).toBe(true))
       expect(changes[0]).toMatchObject({ reset: true, synced: false })
     })
 
     it.each(['before', 'after'])(
-      'does not count what ran on a node that was lost %s the first reading',
+      'does not count tasks on a node that went down %s the first sync',
       async (when) => {
         if (when === 'before') serve(lost)
         link.connect()
-        await feed.glanced(ending.signal)
+        await feed.partiallySynced(controller.signal)
         serve(lost)
         feed.refresh()
         await eventually(() => expect(feed.state.services.get(webId)?.running).toBe(2))
-        expect(asked()).not.toContain('/tasks')
+        expect(requests()).not.toContain('/tasks')
       },
     )
   })
 
-  it('shows what an event announces at once, and only that', async () => {
+  it('publishes a change right after its event, without unchanged records', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const changes = collect()
     await eventually(() => expect(changes).toHaveLength(1))
     const changed = structuredClone(web)
@@ -188,9 +198,9 @@ describe('the live picture', () => {
     expect(changes.at(-1)).not.toHaveProperty('nodes')
   })
 
-  it('notices without any event what the counts tell', async () => {
+  it('detects a change from the task counts, without an event', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const changed = structuredClone(web)
     for (const each of changed) each.ServiceStatus.RunningTasks = 1
     const ended = structuredClone(tasks.filter((t) => t.ServiceID === webId))
@@ -201,47 +211,52 @@ describe('the live picture', () => {
     await eventually(() => expect(feed.state.services.get(webId)?.health).toBe('degraded'))
   })
 
-  it('keeps what it knows while the link is away, and reads whole again afterwards', async () => {
+  it('keeps the state while disconnected and resyncs afterward', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const changes = collect()
-    const error = { code: 'link.lost', message: 'The link broke.', hint: '', retryable: true } as const
+    const error = {
+      code: 'link.lost',
+      message: 'The connection was interrupted.',
+      hint: '',
+      retryable: true,
+    } as const
     const since = new Date().toISOString()
-    const away = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
-    link.become({ state: 'reconnecting', ...away })
-    await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'link.lost' })
+    const outage = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
+    link.become({ state: 'reconnecting', ...outage })
+    await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'link.lost' })
     expect(feed.state.services.size).toBe(1)
     await eventually(() => expect(changes.at(-1)?.link).toMatchObject({ state: 'reconnecting' }))
     fake.stub('/services', { body: [] })
     link.connect()
-    expect((await feed.synced(ending.signal)).services.size).toBe(0)
+    expect((await feed.synced(controller.signal)).services.size).toBe(0)
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, services: [] }))
   })
 
-  it('listens again from the last event on when the engine ends its events, and reads lightly', async () => {
+  it('resumes a closed event stream from the last event, without a full resync', async () => {
     const past = event('update', webId)
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     fake.emit(past)
-    const heard = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
+    const sinceParam = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
     await eventually(() => expect(streams()).toHaveLength(1))
     await sleep(200)
     fake.stub('/nodes', { body: nodes.slice(0, 2) })
     fake.dropStreams()
     await eventually(() => expect(feed.state.nodes.size).toBe(2))
-    expect(streams()[1]).toContain(heard)
+    expect(streams()[1]).toContain(sinceParam)
     expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
     expect(feed.state.problem).toBeNull()
   })
 
-  it('opens events that end at once again and again ever more slowly, and goes on reading', async () => {
+  it('backs off if the event stream keeps closing, and continues to poll', async () => {
     link.connect()
-    await feed.synced(ending.signal)
-    const cutting = setInterval(() => fake.dropStreams(), 10)
+    await feed.synced(controller.signal)
+    const dropTimer = setInterval(() => fake.dropStreams(), 10)
     const before = fake.urls().filter((each) => each.startsWith('/services')).length
     await sleep(4000)
-    clearInterval(cutting)
-    // 0.3, 0.6, 1.2 and 2.4 s: four waits at most fit in, where a fixed one of 0.3 s fits a dozen times.
+    clearInterval(dropTimer)
+    // With delays of 0.3, 0.6, 1.2 and 2.4 s, at most four retries fit. A fixed 0.3 s would allow a dozen.
     expect(streams().length).toBeGreaterThan(2)
     expect(streams().length).toBeLessThan(7)
     expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
@@ -249,78 +264,78 @@ describe('the live picture', () => {
     expect(feed.state).toMatchObject({ synced: true, problem: null })
   })
 
-  it('says why there is nothing to show, and recovers by itself', async () => {
+  it('reports why the swarm cannot be read, and recovers automatically', async () => {
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'locked' } } })
     link.connect()
-    await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
+    await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
     expect(feed.state.problem?.code).toBe('swarm.locked')
     fake.stub('/info', { body: info })
     await eventually(() => expect(feed.state).toMatchObject({ problem: null, synced: true }))
   })
 
-  describe('asked to read again from the beginning', () => {
+  describe('reread', () => {
     const none = { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'inactive', ControlAvailable: false } }
 
-    it('goes from no swarm to the live picture at once, and answers nobody with what was before', async () => {
+    it('detects a new swarm immediately and never returns the old error', async () => {
       fake.stub('/info', { body: none })
       link.connect()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       const changes = collect()
       fake.stub('/info', { body: info })
       feed.reread()
-      expect((await feed.synced(ending.signal)).nodes.size).toBe(3)
+      expect((await feed.synced(controller.signal)).nodes.size).toBe(3)
       await eventually(() => expect(changes.at(-1)).toMatchObject({ problem: null, synced: true }))
     })
 
-    it('goes from the live picture to no swarm at once', async () => {
+    it('detects immediately that the node has left the swarm', async () => {
       link.connect()
-      await feed.synced(ending.signal)
+      await feed.synced(controller.signal)
       const changes = collect()
       fake.stub('/info', { body: none })
       feed.reread()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       expect(feed.state).toMatchObject({ synced: false, info: null })
       expect(feed.state.nodes.size).toBe(0)
       await eventually(() => expect(changes.at(-1)?.problem).toMatchObject({ code: 'swarm.none' }))
     })
 
-    it('answers those who wait where the problem stays the same', async () => {
+    it('rejects waiting callers if the problem is unchanged', async () => {
       fake.stub('/info', { body: none })
       link.connect()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       feed.reread()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
     })
 
-    it('says a problem that stays once, not with every look', async () => {
+    it('publishes a persistent problem once, not on every poll', async () => {
       fake.stub('/info', { body: none })
       link.connect()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       const changes = collect()
       await eventually(() => expect(changes).toHaveLength(1))
-      for (let look = 0; look < 3; look += 1) {
-        const asked = fake.urls().filter((each) => each === '/info').length
+      for (let poll = 0; poll < 3; poll += 1) {
+        const requests = fake.urls().filter((each) => each === '/info').length
         feed.refresh()
         await eventually(
-          () => expect(fake.urls().filter((each) => each === '/info').length).toBeGreaterThan(asked),
+          () => expect(fake.urls().filter((each) => each === '/info').length).toBeGreaterThan(requests),
           1000,
         )
       }
       expect(changes).toHaveLength(1)
     })
 
-    it('does nothing while the link is away: connecting reads whole anyway', async () => {
+    it('does nothing while disconnected, because connecting syncs anyway', async () => {
       feed.reread()
       await sleep(50)
       expect(fake.urls()).toEqual([])
     })
   })
 
-  it('keeps the old picture under a lost quorum and while the engine may only restart; then drops it', async () => {
+  it('keeps the last state during a quorum loss or a possible Docker restart, then drops it', async () => {
     feed.close()
     feed = new ClusterFeed(link, () => {}, { restartMs: 1500 })
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const lost = errorResponse(503, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
     fake.stub('/services', lost)
     fake.stub('/swarm', lost)
@@ -328,18 +343,18 @@ describe('the live picture', () => {
     expect(feed.state.nodes.size).toBe(3)
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, ControlAvailable: false } } })
     feed.refresh()
-    await eventually(() => expect(feed.state.problem?.message).toMatch(/^The engine on .* is restarting/))
+    await eventually(() => expect(feed.state.problem?.message).toMatch(/^Docker on .* is restarting/))
     expect(feed.state.nodes.size).toBe(3)
     await eventually(() => expect(feed.state.problem?.code).toBe('swarm.notManager'))
     expect(feed.state.nodes.size).toBe(0)
   })
 
-  it('gives the tasks of a service on screen, ended ones too, until it is gone', async () => {
+  it('streams the tasks of a watched service, including stopped tasks, until it is removed', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const seen: number[] = []
     const watching = (async () => {
-      for await (const list of feed.watchTasks(webId, ending.signal)) seen.push(list.length)
+      for await (const list of feed.watchTasks(webId, controller.signal)) seen.push(list.length)
     })()
     const ofWeb = tasks.filter((each) => each.ServiceID === webId)
     await eventually(() => expect(seen).toEqual([ofWeb.length]))

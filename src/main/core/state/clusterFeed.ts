@@ -1,180 +1,180 @@
-// The live picture of one cluster, shared by all who look at it: read whole when the link connects, kept true by events
-// and short readings, and kept as it was, marked as old, while the link is away.
+// The live state of one cluster, shared by all consumers. It is read in full on connect, then updated from
+// events and polls. While disconnected, the last state is kept and marked as stale.
 import { isDeepStrictEqual } from 'node:util'
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterChange, SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
-import type { BrokenWay } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
 import type { Engine } from '../docker/engine.ts'
 import {
   clusterTime,
   emptyClusterState,
-  isWhole,
+  isFullySynced,
   type ClusterState,
   type ServiceBackups,
 } from './clusterState.ts'
-import { mayPass, restarting, restartMs } from './engineRestart.ts'
+import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
 import { changeSource } from './feed/changeSource.ts'
-import { differences, wholePicture } from './feed/clusterChanges.ts'
-import { followCluster, type FollowParts } from './feed/followCluster.ts'
-import type { LiveReading } from './feed/liveReading.ts'
-import type { Picture } from './feed/picture.ts'
-import { Pulse } from '../jobs/pulse.ts'
-import { TaskAgenda } from './feed/taskAgenda.ts'
+import { diffStates, toResetChange } from './feed/clusterChanges.ts'
+import { followCluster, type FollowClusterDeps } from './feed/followCluster.ts'
+import type { ClusterPoller } from './feed/clusterPoller.ts'
+import type { FeedSnapshot } from './feed/feedSnapshot.ts'
+import { WakeableTimer } from '../jobs/wakeableTimer.ts'
+import { TaskPollScheduler } from './feed/taskPollScheduler.ts'
 import { noExits, type Exits } from './health/restarts.ts'
-import type { Strain } from './health/strain.ts'
-import { swarmError } from '../docker/swarmError.ts'
+import type { ResourcePressure } from './health/resourcePressure.ts'
+import { toSwarmError } from '../docker/swarmError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** What the feed needs of an EngineConnection. */
-export interface FeedLink {
+/** The subset of EngineConnection that the feed uses. */
+export interface FeedConnection {
   readonly state: LinkState
   onState(listener: (state: LinkState) => void): () => void
   engine(): Engine
-  /** Hears that this engine, which managed the swarm before, does not now. */
+  /** Called when an engine that was a manager reports that it no longer is. */
   doubt?(error: AppError): void
 }
 
-/** How often a cluster that cannot be shown is tried again; milliseconds. */
-const retryProblem = 5_000
-/** Milliseconds. */
-const retryRestart = 1_000
-/** Whoever has just asked may ask again; milliseconds. */
-const interestMs = 30_000
+/** Retry interval for a cluster that cannot be read. */
+const PROBLEM_RETRY_MS = 5_000
+const RESTART_RETRY_MS = 1_000
+/** The cluster counts as watched for this long after a request, because more requests are likely. */
+const WATCHED_FOR_MS = 30_000
 
 export interface FeedOptions {
-  /** The link led to a swarm in an earlier run of the program. */
+  /** Whether the connection reached a swarm the last time Swarmdeck ran. */
   readonly wasManager?: boolean
-  /** How long an engine may say what passes where it restarts; milliseconds. */
+  /** How long errors that a Docker restart can cause are treated as temporary. */
   readonly restartMs?: number
-  /** What an earlier run of the program knew of a swarm's ended tasks, by service id. */
-  readonly exitsOf?: (swarmId: string) => Picture['exitsOf']
+  /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
+  readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
-/** A round that held so long begins again soon; each that did not doubles the wait. Milliseconds. */
-const steady = 10_000
-const longestPause = 10_000
+/** A round that lasts this long resets the backoff. Each shorter round doubles it. */
+const STABLE_ROUND_MS = 10_000
+const MAX_BACKOFF_MS = 10_000
 
 export class ClusterFeed {
-  readonly #link: FeedLink
+  readonly #link: FeedConnection
   readonly #log: Log
-  readonly #agenda = new TaskAgenda()
-  readonly #pulse = new Pulse()
+  readonly #scheduler = new TaskPollScheduler()
+  readonly #pulse = new WakeableTimer()
   readonly #listeners = new Set<() => void>()
-  readonly #turnEnds = new Set<() => void>()
+  readonly #pollListeners = new Set<() => void>()
   readonly #watchers = new Set<(change: ClusterChange) => void>()
   readonly #eventListeners = new Set<(event: SwarmEvent | null) => void>()
   readonly #unsubscribe: () => void
-  #picture: Picture
-  #goneAddress: GoneAddress | null = null
-  #strains: readonly Strain[] = []
-  #brokenWays: readonly BrokenWay[] = []
+  #snapshot: FeedSnapshot
+  #goneAddress: LostAddress | null = null
+  #pressures: readonly ResourcePressure[] = []
+  #brokenRoutes: readonly BrokenRoute[] = []
   #shares: readonly MountedShare[] = []
   #backups: ServiceBackups | null = null
-  #live: LiveReading | null = null
+  #poller: ClusterPoller | null = null
   #reading: AbortController | null = null
-  /** What is read; the link may lead to another manager from one moment to the next. */
+  /** The engine being read. The connection can fail over to another manager at any time. */
   #engine: Engine | null = null
-  /** Whether this very connection has been read whole; the picture may be of an earlier one. */
+  /** Whether the current connection has synced. If not, the snapshot may be from an earlier connection. */
   #fresh = false
-  /** Somebody waits for the tasks that a partial picture lacks. */
+  /** A caller is waiting for the tasks that a partial snapshot lacks. */
   #needsAll = false
-  /** What is known of this very connection before the tasks of a large swarm are read. */
+  /** Early state from the current connection, while the tasks of a large swarm are still loading. */
   #preview: ClusterState | null = null
-  /** Whether the problem that is shown is of this very connection, not of before the last wish to read again. */
-  #judged = false
-  /** The engine behind the link has managed a swarm, so what it says now may pass. */
+  /** False if the published problem predates the last reconnect or `reread`. */
+  #isProblemCurrent = false
+  /** The engine has been a manager, so a "not a manager" error may only mean a restart. */
   #wasManager: boolean
   readonly #restartMs: number
   readonly #earlierExits: NonNullable<FeedOptions['exitsOf']>
-  /** When the picture was last asked for; milliseconds of `performance.now()`. */
-  #askedAt = performance.now()
-  /** Since when it has said that it does not; milliseconds. */
+  /** When the state was last requested. */
+  #requestedAt = performance.now()
+  /** When the engine first reported that it is not a manager, from `performance.now()`. */
   #restartsSince: number | null = null
 
-  /** Starts by itself whenever the link is connected. */
-  constructor(link: FeedLink, log: Log, options: FeedOptions = {}) {
+  /** Starts reading automatically whenever the connection is up. */
+  constructor(link: FeedConnection, log: Log, options: FeedOptions = {}) {
     this.#wasManager = options.wasManager ?? false
-    this.#restartMs = options.restartMs ?? restartMs
+    this.#restartMs = options.restartMs ?? RESTART_GRACE_MS
     this.#earlierExits = options.exitsOf ?? (() => new Map())
     this.#link = link
     this.#log = log
-    this.#picture = { state: emptyClusterState(link.state), tasksOf: new Map(), exitsOf: new Map() }
+    this.#snapshot = { state: emptyClusterState(link.state), tasksOf: new Map(), exitsOf: new Map() }
     this.#unsubscribe = link.onState((state) => this.#onLink(state))
     if (link.state.state === 'connected') this.#start()
   }
 
   /** An immutable snapshot, replaced on change. */
   get state(): ClusterState {
-    return this.#picture.state
+    return this.#snapshot.state
   }
 
-  /** Whether what is shown was read over the present link, not kept from an earlier one. */
+  /** Whether the state was read over the current connection. */
   get fresh(): boolean {
     return this.#fresh
   }
 
-  /** What is remembered of a service's restarts. @param serviceId its whole id */
+  /** The service's restart history. @param serviceId the full id */
   exits(serviceId: string): Exits {
-    return this.#picture.exitsOf.get(serviceId) ?? noExits
+    return this.#snapshot.exitsOf.get(serviceId) ?? noExits
   }
 
-  /** The same of all services that have any. */
-  get exitsOf(): Picture['exitsOf'] {
-    return this.#picture.exitsOf
+  /** Restart histories by service id. Services without any are omitted. */
+  get exitsOf(): FeedSnapshot['exitsOf'] {
+    return this.#snapshot.exitsOf
   }
 
-  /** By the manager's clock, which stamps tasks and events; milliseconds. */
+  /** The time on the manager's clock, in milliseconds. Task and event timestamps use this clock. */
   now(): number {
     return clusterTime(this.state.info, Date.now())
   }
 
-  /** Called after each change. Returns the unsubscribe. */
+  /** Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
   /**
-   * The picture once this connection has been read whole.
-   * @throws AppError what keeps it from that: the link's error, or why there is no swarm to show
+   * Resolves once the current connection has read the full state.
+   * @throws AppError the connection error, or the reason why the swarm cannot be read
    */
   synced(signal: AbortSignal): Promise<ClusterState> {
-    this.#attend()
-    return this.#known(signal, () => (this.#isWhole ? this.state : null))
+    this.#markWatched()
+    return this.#waitForState(signal, () => (this.#isFullySynced ? this.state : null))
   }
 
-  /** The same, but a partial one will do, and it counts as no interest in the cluster. */
-  glanced(signal: AbortSignal): Promise<ClusterState> {
-    return this.#known(signal, () => (this.#fresh ? this.state : null))
+  /** Like `synced`, but accepts a partial state and does not mark the cluster as watched. */
+  partiallySynced(signal: AbortSignal): Promise<ClusterState> {
+    return this.#waitForState(signal, () => (this.#fresh ? this.state : null))
   }
 
-  /** Has the tasks read that a partial picture lacks. */
-  complete(): void {
-    if (this.#isWhole || this.#needsAll) return
+  /** Requests the tasks that a partial snapshot lacks. */
+  loadAllTasks(): void {
+    if (this.#isFullySynced || this.#needsAll) return
     this.#needsAll = true
-    if (this.#fresh) this.#pulse.beat()
+    if (this.#fresh) this.#pulse.wake()
   }
 
-  get #isWhole(): boolean {
-    return this.#fresh && isWhole(this.state)
+  get #isFullySynced(): boolean {
+    return this.#fresh && isFullySynced(this.state)
   }
 
-  async #known(signal: AbortSignal, known: () => ClusterState | null): Promise<ClusterState> {
-    const changed = new Pulse()
-    const unsubscribe = this.onChange(() => changed.beat())
+  async #waitForState(signal: AbortSignal, getState: () => ClusterState | null): Promise<ClusterState> {
+    const changed = new WakeableTimer()
+    const unsubscribe = this.onChange(() => changed.wake())
     try {
       while (!signal.aborted) {
         const { link, problem } = this.state
         if (link.state === 'failed' || link.state === 'reconnecting') throw AppError.fromData(link.error)
         if (link.state === 'idle')
           throw new AppError('connection.notConnected', 'This connection is not open.')
-        if (link.state === 'connected' && problem !== null && this.#judged) throw AppError.fromData(problem)
-        const state = link.state === 'connected' ? known() : null
+        if (link.state === 'connected' && problem !== null && this.#isProblemCurrent)
+          throw AppError.fromData(problem)
+        const state = link.state === 'connected' ? getState() : null
         if (state !== null) return state
         await changed.wait(60_000, signal)
       }
@@ -185,63 +185,64 @@ export class ClusterFeed {
   }
 
   /**
-   * The same with the services as they are now: a small swarm is read again for it, a large one may have been read seconds ago.
-   * While a large one is read first, services that run count as the engine counts them.
+   * The state with up-to-date services. A small swarm is polled again; a large one may be a few seconds old.
+   * During the first sync of a large swarm, running services use Docker's task counts.
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
-    const asked = performance.now()
-    this.#attend()
-    const turned = new Pulse()
-    const beat = (): void => turned.beat()
+    const requestedAt = performance.now()
+    this.#markWatched()
+    const polled = new WakeableTimer()
+    const beat = (): void => polled.wake()
     const unsubscribe = this.onChange(beat)
-    this.#turnEnds.add(beat)
+    this.#pollListeners.add(beat)
     try {
-      for (let wanted: LiveReading | null = null; ; await turned.wait(60_000, signal)) {
-        const state = await this.#known(signal, () => (this.#fresh ? this.state : this.#preview))
-        const live = this.#live
-        if (live === null || live.isCurrent(asked)) return state
-        if (wanted === live) continue
-        wanted = live
-        live.want({ services: true })
-        this.#pulse.beat()
+      for (let wanted: ClusterPoller | null = null; ; await polled.wait(60_000, signal)) {
+        const state = await this.#waitForState(signal, () => (this.#fresh ? this.state : this.#preview))
+        const poller = this.#poller
+        if (poller === null || poller.isCurrent(requestedAt)) return state
+        if (wanted === poller) continue
+        wanted = poller
+        poller.request({ services: true })
+        this.#pulse.wake()
       }
     } finally {
       unsubscribe()
-      this.#turnEnds.delete(beat)
+      this.#pollListeners.delete(beat)
     }
   }
 
-  /** The whole picture, then each change, coalesced. Ends only with the signal. */
+  /** Streams the full state, then coalesced changes, until `signal` aborts. */
   watch(signal: AbortSignal): CoalescedSource<ClusterChange> {
     return changeSource(
-      () => wholePicture(this.state),
+      () => toResetChange(this.state),
       (listener) => this.onDifference(listener),
       signal,
     )
   }
 
-  /** Called with what watchers are told; counts as one who looks. Returns the unsubscribe. */
+  /** Subscribes to changes and marks the cluster as watched. Returns an unsubscribe function. */
   onDifference(listener: (change: ClusterChange) => void): () => void {
-    this.#attend()
+    this.#markWatched()
     this.#watchers.add(listener)
     return () => this.#watchers.delete(listener)
   }
 
   /**
-   * All tasks of a service again with each change, read every second while somebody iterates.
-   * @param serviceId its whole id @throws AppError `engine.notFound` once it is gone
+   * Yields all tasks of a service after each change. Polls every second while the caller iterates.
+   * @param serviceId the full id
+   * @throws AppError `engine.notFound` once the service is removed
    */
   async *watchTasks(serviceId: string, signal: AbortSignal): AsyncGenerator<Task[], void, undefined> {
-    const changed = new Pulse()
-    const unsubscribe = this.onChange(() => changed.beat())
-    this.#agenda.hold(serviceId)
-    this.#pulse.beat()
+    const changed = new WakeableTimer()
+    const unsubscribe = this.onChange(() => changed.wake())
+    this.#scheduler.hold(serviceId)
+    this.#pulse.wake()
     let shown: readonly Task[] | undefined
     try {
       while (!signal.aborted) {
-        const tasks = this.#picture.tasksOf.get(serviceId)
+        const tasks = this.#snapshot.tasksOf.get(serviceId)
         if (this.#fresh && !this.state.services.has(serviceId)) {
-          throw new AppError('engine.notFound', `The service ${serviceId} is gone.`)
+          throw new AppError('engine.notFound', `The service ${serviceId} no longer exists.`)
         }
         if (tasks !== undefined && tasks !== shown) {
           shown = tasks
@@ -250,75 +251,72 @@ export class ClusterFeed {
       }
     } finally {
       unsubscribe()
-      this.#agenda.release(serviceId)
+      this.#scheduler.release(serviceId)
     }
   }
 
   /**
-   * Called with each event of the swarm, and with null when some may have been missed: after each first reading of a connection,
-   * and where the stream of events was cut. Returns the unsubscribe.
+   * Subscribes to swarm events. The listener gets null if events may have been missed: after each initial
+   * sync, and when the event stream was interrupted. Returns an unsubscribe function.
    */
   onEvent(listener: (event: SwarmEvent | null) => void): () => void {
     this.#eventListeners.add(listener)
     return () => this.#eventListeners.delete(listener)
   }
 
-  /** What the machine of the manager in use said of its address; it holds over new readings. */
-  setGoneAddress(gone: GoneAddress | null): void {
+  /** This and the following setters add findings from outside the Docker API. They survive a resync. */
+  setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
     this.#goneAddress = gone
-    this.#show({ ...this.#picture, state: { ...this.state, goneAddress: gone } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, goneAddress: gone } })
   }
 
-  /** What the measured figures say; it holds over new readings. */
-  setStrains(strains: readonly Strain[]): void {
-    if (isDeepStrictEqual(this.#strains, strains)) return
-    this.#strains = strains
-    this.#show({ ...this.#picture, state: { ...this.state, strains } })
+  setPressures(pressures: readonly ResourcePressure[]): void {
+    if (isDeepStrictEqual(this.#pressures, pressures)) return
+    this.#pressures = pressures
+    this.#publish({ ...this.#snapshot, state: { ...this.state, pressures } })
   }
 
-  /** What the tests of the network between nodes say; it holds over new readings. */
-  setBrokenWays(brokenWays: readonly BrokenWay[]): void {
-    if (isDeepStrictEqual(this.#brokenWays, brokenWays)) return
-    this.#brokenWays = brokenWays
-    this.#show({ ...this.#picture, state: { ...this.state, brokenWays } })
+  setBrokenRoutes(brokenRoutes: readonly BrokenRoute[]): void {
+    if (isDeepStrictEqual(this.#brokenRoutes, brokenRoutes)) return
+    this.#brokenRoutes = brokenRoutes
+    this.#publish({ ...this.#snapshot, state: { ...this.state, brokenRoutes } })
   }
 
   setShares(shares: readonly MountedShare[]): void {
     if (isDeepStrictEqual(this.#shares, shares)) return
     this.#shares = shares
-    this.#show({ ...this.#picture, state: { ...this.state, shares } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, shares } })
   }
 
-  /** Which data has a backup; it holds over new readings. */
   setBackups(backups: ServiceBackups | null): void {
     if (isDeepStrictEqual(this.#backups, backups)) return
     this.#backups = backups
-    this.#show({ ...this.#picture, state: { ...this.state, backups } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, backups } })
   }
 
   get #isWatched(): boolean {
-    return this.#watchers.size > 0 || performance.now() - this.#askedAt < interestMs
+    return this.#watchers.size > 0 || performance.now() - this.#requestedAt < WATCHED_FOR_MS
   }
 
-  /** Somebody looks: what was read at leisure is read again. */
-  #attend(): void {
+  /** An unwatched cluster is polled slowly, so refresh it when a consumer appears. */
+  #markWatched(): void {
     const wasWatched = this.#isWatched
-    this.#askedAt = performance.now()
-    this.complete()
+    this.#requestedAt = performance.now()
+    this.loadAllTasks()
     if (!wasWatched) this.refresh()
   }
 
-  /** Reads again now, after an action for instance. @param serviceId whose tasks to follow closely */
+  /** Polls immediately, such as after an action. @param serviceId a service whose tasks to poll more often */
   refresh(serviceId?: string): void {
-    if (serviceId !== undefined) this.#agenda.touch(serviceId, Date.now())
-    this.#live?.want({ services: true, nodes: true })
-    this.#pulse.beat()
+    if (serviceId !== undefined) this.#scheduler.touch(serviceId, Date.now())
+    this.#poller?.request({ services: true, nodes: true })
+    this.#pulse.wake()
   }
 
   /**
-   * Reads whole again, as after a reconnect: the machine made, joined or left a swarm, or what concerns all of it changed.
-   * Until that is done nobody is told the picture, or the problem, of before.
+   * Resyncs as after a reconnect. Call it when the host creates, joins or leaves a swarm, or after a swarm-wide
+   * change. Until the sync finishes, callers wait instead of getting the old state or problem.
    */
   reread(): void {
     if (this.#link.state.state !== 'connected') return
@@ -335,7 +333,7 @@ export class ClusterFeed {
   #onLink(link: LinkState): void {
     const connected = link.state === 'connected'
     if (!connected) this.#stop()
-    this.#show({ ...this.#picture, state: { ...this.state, link } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, link } })
     if (!connected) return
     if (this.#reading !== null && this.#link.engine() !== this.#engine) this.#stop()
     if (this.#reading === null) this.#start()
@@ -351,141 +349,141 @@ export class ClusterFeed {
   #stop(): void {
     this.#reading?.abort()
     this.#reading = null
-    this.#readsAnew()
-    this.#judged = false
+    this.#resetSync()
+    this.#isProblemCurrent = false
     this.#restartsSince = null
   }
 
-  #readsAnew(): void {
-    this.#live = null
+  #resetSync(): void {
+    this.#poller = null
     this.#fresh = false
     this.#preview = null
   }
 
-  /** Reads whole, follows, and begins again after every failure until this connection ends. */
+  /** Syncs, follows changes and starts over after every failure, until the connection closes. */
   async #run(signal: AbortSignal): Promise<void> {
     let failures = 0
     let shortRounds = 0
     while (!signal.aborted) {
       const followed = { turns: 0 }
-      const began = performance.now()
+      const startedAt = performance.now()
       try {
         const engine = this.#link.engine()
-        await followCluster(engine, this.#parts(followed), signal)
-        if (!signal.aborted) this.#readsAnew()
+        await followCluster(engine, this.#createDeps(followed), signal)
+        if (!signal.aborted) this.#resetSync()
       } catch (error) {
         if (signal.aborted) return
         failures = followed.turns > 0 ? 1 : failures + 1
-        shortRounds = performance.now() - began >= steady ? 0 : shortRounds + 1
-        const problem = swarmError(error, 'the cluster')
+        shortRounds = performance.now() - startedAt >= STABLE_ROUND_MS ? 0 : shortRounds + 1
+        const problem = toSwarmError(error, 'the cluster')
         this.#log('warn', 'reading the cluster failed', { code: problem.code, reason: problem.message })
-        this.#readsAnew()
-        if (this.#mayRestart(problem)) {
-          await this.#pulse.wait(retryRestart, signal)
+        this.#resetSync()
+        if (this.#mayBeRestarting(problem)) {
+          await this.#pulse.wait(RESTART_RETRY_MS, signal)
           continue
         }
-        const lasting = problem.code.startsWith('swarm.') || failures >= 3
-        if (lasting) this.#showProblem(problem)
-        if (lasting) await this.#pulse.wait(retryProblem, signal)
-        else await pause(Math.min(150 * 2 ** shortRounds, longestPause), signal)
+        const isPersistent = problem.code.startsWith('swarm.') || failures >= 3
+        if (isPersistent) this.#publishProblem(problem)
+        if (isPersistent) await this.#pulse.wait(PROBLEM_RETRY_MS, signal)
+        else await pause(Math.min(150 * 2 ** shortRounds, MAX_BACKOFF_MS), signal)
       }
     }
   }
 
-  /** Whether an engine that managed the swarm says something that passes where it is only restarting. */
-  #mayRestart(problem: AppError): boolean {
+  /** Whether the error may only mean that Docker is restarting on a manager. */
+  #mayBeRestarting(problem: AppError): boolean {
     if (!this.#wasManager) return false
     if (problem.code === 'swarm.locked') this.#link.doubt?.(problem)
-    if (!mayPass(problem)) return false
+    if (!mayIndicateRestart(problem)) return false
     this.#link.doubt?.(problem)
     this.#restartsSince ??= performance.now()
-    // Whoever has nothing to look at yet is told sooner: an engine that stops takes no new link.
-    const patience = this.state.synced ? this.#restartMs : this.#restartMs / 3
-    if (performance.now() - this.#restartsSince >= patience) {
+    // Report sooner before the first sync: a stopping engine would not have accepted the new connection.
+    const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
+    if (performance.now() - this.#restartsSince >= graceMs) {
       this.#wasManager = false
       return false
     }
-    // Before the first picture there is nothing to mark as old.
-    if (this.state.synced) this.#showProblem(restarting(this.state.info?.nodeName))
-    // Whoever waits for an answer waits on.
-    this.#judged = false
+    // Before the first sync, there is nothing to mark as stale.
+    if (this.state.synced) this.#publishProblem(restartingError(this.state.info?.nodeName))
+    // Keep callers waiting instead of rejecting them.
+    this.#isProblemCurrent = false
     return true
   }
 
-  #parts(followed: { turns: number }): FollowParts {
+  #createDeps(followed: { turns: number }): FollowClusterDeps {
     return {
-      agenda: this.#agenda,
+      scheduler: this.#scheduler,
       pulse: this.#pulse,
-      current: () => this.#picture,
+      current: () => this.#snapshot,
       isWatched: () => this.#isWatched,
       needsAll: () => this.#needsAll || this.#watchers.size > 0,
-      show: (picture) => this.#show(picture),
+      publish: (snapshot) => this.#publish(snapshot),
       exitsOf: (swarmId) =>
-        this.state.info?.swarmId === swarmId ? this.#picture.exitsOf : this.#earlierExits(swarmId),
-      preview: (picture) => {
-        this.#preview = { ...picture.state, link: this.#link.state }
-        // What was known before a reconnect is more.
-        if (!this.state.synced) this.#show({ ...picture, state: this.#preview }, true)
+        this.state.info?.swarmId === swarmId ? this.#snapshot.exitsOf : this.#earlierExits(swarmId),
+      preview: (snapshot) => {
+        this.#preview = { ...snapshot.state, link: this.#link.state }
+        // The state from before a reconnect is more complete than the preview.
+        if (!this.state.synced) this.#publish({ ...snapshot, state: this.#preview }, true)
         else for (const listener of this.#listeners) listener()
       },
-      begin: (picture, live) => {
-        this.#live = live
+      onSynced: (snapshot, poller) => {
+        this.#poller = poller
         this.#fresh = true
-        if (isWhole(picture.state)) this.#needsAll = false
+        if (isFullySynced(snapshot.state)) this.#needsAll = false
         this.#preview = null
         this.#wasManager = true
         this.#restartsSince = null
-        this.#show(
+        this.#publish(
           {
-            ...picture,
+            ...snapshot,
             state: {
-              ...picture.state,
+              ...snapshot.state,
               link: this.#link.state,
               goneAddress: this.#goneAddress,
-              strains: this.#strains,
-              brokenWays: this.#brokenWays,
+              pressures: this.#pressures,
+              brokenRoutes: this.#brokenRoutes,
               shares: this.#shares,
               backups: this.#backups,
             },
           },
           true,
         )
-        this.#tell(null)
+        this.#emitEvent(null)
       },
-      turned: () => {
+      onPolled: () => {
         followed.turns += 1
-        for (const heard of this.#turnEnds) heard()
+        for (const listener of this.#pollListeners) listener()
       },
-      heard: (event) => this.#tell(event),
-      missed: () => this.#tell(null),
+      onEvent: (event) => this.#emitEvent(event),
+      onEventsMissed: () => this.#emitEvent(null),
     }
   }
 
-  #tell(event: SwarmEvent | null): void {
+  #emitEvent(event: SwarmEvent | null): void {
     for (const listener of this.#eventListeners) listener(event)
   }
 
-  /** A swarm that is none, or whose manager this no longer is, leaves nothing to show; else what was known stays. */
-  #showProblem(problem: AppError): void {
+  /** Clears the state if the node has left the swarm or is no longer a manager. Otherwise keeps the last state. */
+  #publishProblem(problem: AppError): void {
     const gone = problem.code === 'swarm.none' || problem.code === 'swarm.notManager'
-    const { state } = this.#picture
-    const told = state.problem?.code === problem.code && state.problem.message === problem.message
-    const first = !this.#judged
-    this.#judged = true
-    if (told) {
-      // Whoever waits for an answer has it now.
+    const { state } = this.#snapshot
+    const isReported = state.problem?.code === problem.code && state.problem.message === problem.message
+    const first = !this.#isProblemCurrent
+    this.#isProblemCurrent = true
+    if (isReported) {
+      // Wake the waiting callers, even though the problem is unchanged.
       if (first) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }
-      this.#show({ state: empty, tasksOf: new Map(), exitsOf: new Map() }, true)
-    } else this.#show({ ...this.#picture, state: { ...state, problem: problem.toData() } })
+      this.#publish({ state: empty, tasksOf: new Map(), exitsOf: new Map() }, true)
+    } else this.#publish({ ...this.#snapshot, state: { ...state, problem: problem.toData() } })
   }
 
-  #show(next: Picture, reset = false): void {
-    const before = this.#picture.state
-    const tasksBefore = this.#picture.tasksOf
-    this.#picture = next
-    const change = reset ? wholePicture(next.state) : differences(before, next.state)
+  #publish(next: FeedSnapshot, reset = false): void {
+    const before = this.#snapshot.state
+    const tasksBefore = this.#snapshot.tasksOf
+    this.#snapshot = next
+    const change = reset ? toResetChange(next.state) : diffStates(before, next.state)
     if (change === null && tasksBefore === next.tasksOf) return
     if (change !== null) for (const watcher of this.#watchers) watcher(change)
     for (const listener of this.#listeners) listener()

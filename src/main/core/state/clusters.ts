@@ -1,4 +1,4 @@
-// Every saved connection with its link and its live picture. Each opens on first use, or a few at a time when all are wanted.
+// Manages all saved connections and their feeds. A connection opens on first use or through `connectAll`.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   Connection,
@@ -6,64 +6,63 @@ import type {
   ConnectionTest,
   Endpoint,
 } from '../../../shared/model/connection.ts'
-import type { BrokenWay } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Host } from '../hosts/host.ts'
-import { changesOf } from '../jobs/changesOf.ts'
+import { watchChanges } from '../jobs/watchChanges.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
-import { Slots } from '../jobs/slots.ts'
+import { Semaphore } from '../jobs/semaphore.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { testConnection } from '../docker/testConnection.ts'
-import type { OtherManager } from '../nodeLinks/nodeLinks.ts'
-import type { PresentWay } from '../nodeLinks/nodeWays.ts'
+import type { FallbackManager } from '../nodeLinks/nodeLinks.ts'
+import type { CurrentRoute } from '../nodeLinks/nodeRoutes.ts'
 import { OpenCluster, type Recorder } from './openCluster.ts'
 import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState, ServiceBackups } from './clusterState.ts'
-import type { LiveGlance } from './health/glance.ts'
-import type { Strain } from './health/strain.ts'
+import type { LiveSummary } from './health/clusterSummary.ts'
+import type { ResourcePressure } from './health/resourcePressure.ts'
 
-/** One connection in use. */
 export interface Cluster {
   readonly connection: Connection
   readonly feed: ClusterFeed
 }
 
-/** How the other managers of a connection's swarm are found; the node links know. */
+/** Finds the other managers of a connection's swarm. Implemented by the node connections. */
 export interface ManagerFinder {
   savedName(connectionId: string): string | null
   couldLead(connectionId: string): boolean
-  otherManager(connectionId: string, signal: AbortSignal): Promise<OtherManager | null>
-  proveManagers(connectionId: string): void
+  otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null>
+  verifyManagerRoutes(connectionId: string): void
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
 }
 
-/** A link that failed for good (wrong password, changed key) is tried again by use, but not more often; milliseconds. */
-const retryByUseMs = 15_000
-/** The same after a saved password was refused: servers lock accounts after a few of them in a quarter of an hour. */
-const retryPasswordMs = 15 * 60_000
-/** For asking a machine for its addresses; milliseconds. */
-const addressMs = 8_000
-/** So many begin to connect together: a bastion that many share refuses more logins at once (sshd, MaxStartups). */
-const openingTogether = 4
-/** One that takes longer no longer holds up the others; milliseconds. */
-const turnMs = 3_000
+/** After a permanent failure, such as a changed host key, using the connection retries at most this often. */
+const RETRY_ON_USE_MS = 15_000
+/** Longer after a rejected password, because servers lock an account after a few failures in 15 minutes. */
+const PASSWORD_RETRY_MS = 15 * 60_000
+/** Timeout for reading a host's addresses. */
+const ADDRESS_TIMEOUT_MS = 8_000
+/** A shared bastion host rejects too many simultaneous logins (MaxStartups in sshd). */
+const MAX_PARALLEL_CONNECTS = 4
+/** After this long, a slow connection frees its slot for the next one. */
+const CONNECT_SLOT_MS = 3_000
 
-/** What others add to the open clusters. */
+/** Hooks that features attach to open clusters. */
 export interface ClusterObservers {
-  /** Writes down what happens in a cluster; null: nobody does. */
+  /** Records the cluster's activity. Null disables recording. */
   recorder(connectionId: string): Recorder | null
-  /** The address that a manager advertises and no longer has; null where it has it. */
-  goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<GoneAddress | null>
+  /** Finds an address that the manager advertises but no longer has, or returns null. */
+  goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<LostAddress | null>
 }
-const nobody: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
+const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
 
-/** Owns the lifetime of every link and feed. Errors of all that take an id: `connection.notFound`. */
+/** Owns every connection and feed. Methods that take an id throw `connection.notFound`. */
 export class Clusters {
   readonly #list: ConnectionList
   readonly #swarms: Store['swarms']
@@ -72,29 +71,27 @@ export class Clusters {
   readonly #observers: ClusterObservers
   readonly #open = new Map<string, OpenCluster>()
   readonly #saved: Store['connections']
-  /** The user disconnected these: they stay so until the user connects them, also after a restart. */
-  readonly #parked: Set<string>
-  readonly #turns = new Slots(openingTogether)
-  /** Those that wait for their turn to connect, since when. */
+  /** Connections that the user disconnected. They stay closed until the user connects them, even after a restart. */
+  readonly #disconnected: Set<string>
+  readonly #connectSlots = new Semaphore(MAX_PARALLEL_CONNECTS)
+  /** When each queued connection started waiting for a slot. */
   readonly #waiting = new Map<string, string>()
   readonly #closed = new AbortController()
   readonly #listeners = new Set<() => void>()
   readonly #closing = new Set<Promise<void>>()
 
-  /**
-   * @param managers without it a connection whose manager does not answer waits for that one
-   */
+  /** @param managers enables failover. Without it, a connection waits for its own manager to respond. */
   constructor(
     store: Pick<Store, 'connections' | 'secrets' | 'swarms'>,
     linkDeps: LinkDeps,
     managers: () => ManagerFinder | null = () => null,
-    observers: ClusterObservers = nobody,
+    observers: ClusterObservers = noObservers,
   ) {
     this.#observers = observers
     this.#managers = managers
     this.#list = new ConnectionList(store)
     this.#saved = store.connections
-    this.#parked = new Set(store.connections.disconnected())
+    this.#disconnected = new Set(store.connections.disconnected())
     this.#swarms = store.swarms
     this.#linkDeps = linkDeps
   }
@@ -108,53 +105,53 @@ export class Clusters {
     return this.#describe(this.#list.get(id))
   }
 
-  /** The cluster behind a connection; begins to connect on first use, unless the user disconnected it. */
+  /** Starts connecting on first use, unless the user disconnected the cluster. */
   get(id: string): Cluster {
-    const { link, feed } = this.#opened(id)
-    // Only from idle: a link that failed keeps its own pace, or waits for the user.
-    if (!this.#parked.has(id) && link.state.state === 'idle') link.connect()
+    const { link, feed } = this.#getOrOpen(id)
+    // Connect only from idle. A failed connection has its own retry schedule or needs user input.
+    if (!this.#disconnected.has(id) && link.state.state === 'idle') link.connect()
     return { connection: this.connection(id), feed }
   }
 
-  /** An engine that answers, connecting if needed (at most 10 s). Errors: the link's own, `connection.notConnected`. */
+  /** Connects if needed, waiting up to 10 s. Errors: the connection error, `connection.notConnected`. */
   async engine(id: string, signal: AbortSignal): Promise<Engine> {
-    const { link } = this.#opened(id)
-    if (this.#parked.has(id)) {
+    const { link } = this.#getOrOpen(id)
+    if (this.#disconnected.has(id)) {
       throw new AppError('connection.notConnected', `${this.#list.get(id).name} is disconnected.`)
     }
     const { state } = link
-    // Each use would log in again.
+    // Without a cooldown, every use would attempt another login.
     if (state.state === 'failed' && state.nextTryAt === null) {
       const isPassword = state.error.code === 'ssh.authFailed' && this.#usesPassword(id)
-      const rest = isPassword ? retryPasswordMs : retryByUseMs
-      if (Date.now() - Date.parse(state.since) < rest) throw AppError.fromData(state.error)
+      const cooldownMs = isPassword ? PASSWORD_RETRY_MS : RETRY_ON_USE_MS
+      if (Date.now() - Date.parse(state.since) < cooldownMs) throw AppError.fromData(state.error)
     }
     return link.ready(signal)
   }
 
-  /** How a connection reaches its engine, secrets and all; never to leave main. `parked`: the user disconnected it. */
-  way(id: string): PresentWay {
+  /** How a connection reaches its engine. Contains secrets, so it must never leave the main process. */
+  route(id: string): CurrentRoute {
     const saved = this.#list.get(id)
     const open = this.#open.get(id)
     return {
       endpoint: saved.endpoint,
       secrets: this.#list.secretsOf(saved),
-      parked: this.#parked.has(id),
+      parked: this.#disconnected.has(id),
       nodeId: open?.savedNode ?? null,
       other: open?.link.other ?? null,
     }
   }
 
-  /** The live picture of a connection in use; null where nobody opened it. Opens nothing. */
-  picture(id: string): ClusterState | null {
+  /** Null if the connection has not been opened. Never opens it. */
+  snapshot(id: string): ClusterState | null {
     return this.#open.get(id)?.feed.state ?? null
   }
 
-  /** The same for work that rests on all tasks: null while the picture is partial, and those that it lacks are read. */
-  completePicture(id: string): ClusterState | null {
+  /** For callers that need all tasks. If the snapshot is partial, starts loading the rest and returns null. */
+  fullSnapshot(id: string): ClusterState | null {
     const feed = this.#open.get(id)?.feed
     if (feed?.state.partial !== true) return feed?.state ?? null
-    feed.complete()
+    feed.loadAllTasks()
     return null
   }
 
@@ -163,12 +160,10 @@ export class Clusters {
     return this.#open.get(id)?.isOffline ?? false
   }
 
-  /** What its measured figures say of its health. */
-  setStrains(id: string, strains: readonly Strain[]): void {
-    this.#open.get(id)?.feed.setStrains(strains)
+  setPressures(id: string, pressures: readonly ResourcePressure[]): void {
+    this.#open.get(id)?.feed.setPressures(pressures)
   }
 
-  /** The same of its backups. */
   setBackups(id: string, backups: ServiceBackups | null): void {
     this.#open.get(id)?.feed.setBackups(backups)
   }
@@ -177,17 +172,16 @@ export class Clusters {
     this.#open.get(id)?.feed.setShares(shares)
   }
 
-  /** What the tests of its network say of its health. */
-  setBrokenWays(id: string, ways: readonly BrokenWay[]): void {
-    this.#open.get(id)?.feed.setBrokenWays(ways)
+  setBrokenRoutes(id: string, routes: readonly BrokenRoute[]): void {
+    this.#open.get(id)?.feed.setBrokenRoutes(routes)
   }
 
-  /** Whether the manager in use advertises an address that it no longer has; null, too, where its machine cannot be asked. */
-  async goneAddress(id: string, signal: AbortSignal): Promise<GoneAddress | null> {
+  /** Finds an address that the current manager advertises but no longer has. Also null if the check cannot run. */
+  async goneAddress(id: string, signal: AbortSignal): Promise<LostAddress | null> {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
     if (managers === null || endpoint.kind === 'demo' || endpoint.kind === 'tls') return null
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(addressMs)])
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(ADDRESS_TIMEOUT_MS)])
     try {
       const host = await managers.connectedHost(id, limit)
       return await this.#observers.goneAddress(await this.engine(id, limit), host, limit)
@@ -198,29 +192,32 @@ export class Clusters {
     }
   }
 
-  /** The other connections that led to a swarm last; `engine` is null where one is not connected. Opens nothing. */
-  elsewhere(id: string, swarmId: string): Array<{ readonly name: string; readonly engine: Engine | null }> {
-    const others = this.#list.all().filter((each) => each.id !== id && this.#swarms.of(each.id) === swarmId)
+  /** Other connections last seen in this swarm. `engine` is null if disconnected. Opens nothing. */
+  findOtherConnections(
+    id: string,
+    swarmId: string,
+  ): Array<{ readonly name: string; readonly engine: Engine | null }> {
+    const others = this.#list.all().filter((each) => each.id !== id && this.#swarms.get(each.id) === swarmId)
     return others.map((other) => {
       const open = this.#open.get(other.id)
       return { name: other.name, engine: open?.state.state === 'connected' ? open.link.engine() : null }
     })
   }
 
-  /** Calls `listener` after any change of the list, a link or a live picture; answers how to stop. */
+  /** Fires when the list, a connection or a cluster state changes. Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** Saves a new connection; does not connect. Errors: `input.invalid` where the name is taken, `store.failed`. */
+  /** Saves a new connection; does not connect. Errors: `input.invalid` if the name is taken, `store.failed`. */
   async add(draft: ConnectionDraft): Promise<Connection> {
     const saved = await this.#list.add(draft)
     this.#changed()
     return this.#describe(saved)
   }
 
-  /** Changes what is given. Another endpoint, or another secret in it, opens the link anew if it was open. */
+  /** Reconnects an open connection if its endpoint or secrets changed. */
   async update(id: string, patch: ConnectionPatch): Promise<Connection> {
     const { saved, moved } = await this.#list.change(id, patch)
     if (moved) this.#swarms.forget(id)
@@ -229,162 +226,161 @@ export class Clusters {
     return this.#describe(saved)
   }
 
-  /** Closes it and forgets it with its secrets. */
+  /** Closes the connection and deletes it along with its secrets. */
   async remove(id: string): Promise<void> {
     this.#list.remove(id)
     const open = this.#open.get(id)
     this.#open.delete(id)
-    this.#parked.delete(id)
-    if (open !== undefined) this.#await(open.close())
+    this.#disconnected.delete(id)
+    if (open !== undefined) this.#trackClose(open.close())
     await Promise.all(this.#closing)
-    // Last, so that whoever hears of it finds it in the audit log.
+    // Notify last, so that listeners find the removal in the audit log.
     this.#changed()
   }
 
   connect(id: string): void {
-    this.#park(id, false)
-    const { link } = this.#opened(id)
+    this.#setDisconnected(id, false)
+    const { link } = this.#getOrOpen(id)
     link.retryNow()
     this.#changed()
   }
 
   async disconnect(id: string): Promise<void> {
-    const { link } = this.#opened(id)
-    this.#park(id, true)
+    const { link } = this.#getOrOpen(id)
+    this.#setDisconnected(id, true)
     await link.disconnect()
     this.#changed()
   }
 
-  /** Connects all clusters that the user has not disconnected, a few at a time. Resolves when each had its turn. */
+  /** Connects all clusters that the user has not disconnected, a few at a time. Resolves once all were tried. */
   async connectAll(): Promise<void> {
     const wanted = this.#list.all().filter(({ id }) => {
-      const isWanted = !this.#parked.has(id) && this.#opened(id).state.state === 'idle'
+      const isWanted = !this.#disconnected.has(id) && this.#getOrOpen(id).state.state === 'idle'
       return isWanted && !this.#waiting.has(id)
     })
     for (const { id } of wanted) this.#waiting.set(id, new Date().toISOString())
     await Promise.all(wanted.map(({ id }) => this.#connectInTurn(id)))
   }
 
-  /** The same with those that the user has disconnected. */
-  connectEvery(isMeant: (id: string) => boolean): Promise<void> {
-    for (const id of this.#parked) if (isMeant(id)) this.#park(id, false)
+  /** Like `connectAll`, but also connects the matching clusters that the user disconnected. */
+  connectIncludingDisconnected(shouldConnect: (id: string) => boolean): Promise<void> {
+    for (const id of this.#disconnected) if (shouldConnect(id)) this.#setDisconnected(id, false)
     const connecting = this.connectAll()
     this.#changed()
     return connecting
   }
 
-  /** Keeps a missing password or passphrase (`hop` 0 is the target itself), then connects with it. */
+  /** Saves a missing password or passphrase (`hop` 0 is the target itself), then connects with it. */
   async provideSecret(id: string, secret: string, hop = 0): Promise<void> {
-    await this.#list.keepSecret(id, secret, hop)
-    this.#park(id, false)
+    await this.#list.saveSecret(id, secret, hop)
+    this.#setDisconnected(id, false)
     if (this.#open.has(id)) this.#relink(this.#list.get(id))
     this.get(id)
     this.#changed()
   }
 
   answer(id: string, askId: string, answers: readonly string[] | null): void {
-    this.#opened(id).link.answer(askId, answers)
+    this.#getOrOpen(id).link.answer(askId, answers)
   }
 
-  /** Tries those once more that wait for a host key to be trusted. */
+  /** Retries the connections that are waiting for a host key to be trusted. */
   retryUntrusted(): void {
     for (const [id, { link }] of this.#open) {
       const { state } = link
       const waits = state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'
-      if (waits && !this.#parked.has(id)) link.retryNow()
+      if (waits && !this.#disconnected.has(id)) link.retryNow()
     }
   }
 
-  /** Tries those once more that wait for a password or passphrase: the keychain has answered. */
-  retrySecretless(): void {
+  /** Retries the connections that lack a password or passphrase. Call it once the keychain is available. */
+  retryMissingSecrets(): void {
     for (const saved of this.#list.all()) if (this.#waitsForSecret(saved.id)) this.#relink(saved)
     this.#changed()
   }
 
-  /** The id of a saved connection that reaches the same engine the same way; null where none does. */
+  /** The id of a saved connection with the same engine and user, or null. */
   savedAs(endpoint: Endpoint): string | null {
     return this.#list.savedAs(endpoint)
   }
 
-  /** Tries a draft, or a saved connection by id; changes nothing; at most 10 s. */
-  async test(what: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
-    if ('id' in what) {
-      const saved = this.#list.get(what.id)
+  /** Tests a draft or a saved connection without saving anything. Takes at most 10 s. */
+  async test(target: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
+    if ('id' in target) {
+      const saved = this.#list.get(target.id)
       const tested = await testConnection(saved.endpoint, this.#list.secretsOf(saved), this.#linkDeps, signal)
-      const open = this.#open.get(what.id)
-      if (open?.state.state === 'failed' && !this.#parked.has(what.id)) open.link.retryNow()
+      const open = this.#open.get(target.id)
+      if (open?.state.state === 'failed' && !this.#disconnected.has(target.id)) open.link.retryNow()
       return tested
     }
-    const { endpoint, hops } = splitEndpoint(what.endpoint)
+    const { endpoint, hops } = splitEndpoint(target.endpoint)
     const tested = await testConnection(endpoint, { hops }, this.#linkDeps, signal)
     const { swarmId } = tested
-    const same = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.of(id) === swarmId)
+    const same = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
     return same === undefined ? tested : { ...tested, savedAs: same.id }
   }
 
-  /** Adds the demo swarm once and connects it; with another size the same demo starts anew. */
+  /** Adds the demo swarm if needed and connects it. A different size restarts the demo. */
   async openDemo(size: { nodes?: number | undefined; services?: number | undefined }): Promise<Connection> {
     const endpoint = { kind: 'demo', nodes: size.nodes ?? 5, services: size.services ?? 12 } as const
     const existing = this.#list.all().find((saved) => saved.endpoint.kind === 'demo')
     const sized = size.nodes !== undefined || size.services !== undefined
     if (existing !== undefined && sized) await this.update(existing.id, { endpoint })
-    const name = existing?.name ?? this.#list.freeName('Demo swarm')
+    const name = existing?.name ?? this.#list.findFreeName('Demo swarm')
     const id = existing?.id ?? (await this.add({ name, readOnly: false, endpoint })).id
     this.connect(id)
     return this.connection(id)
   }
 
-  /** Every connection and its glance, again after each burst of changes. Connects them (see `connectAll`). */
-  async *watch(signal: AbortSignal): AsyncGenerator<Array<{ connection: Connection; glance: LiveGlance }>> {
+  /** Yields all connections with their summaries after each burst of changes. Also calls `connectAll`. */
+  async *watch(signal: AbortSignal): AsyncGenerator<Array<{ connection: Connection; glance: LiveSummary }>> {
     void this.connectAll()
-    for await (const _ of changesOf((listener) => this.onChange(listener), signal, 200)) {
+    for await (const _ of watchChanges((listener) => this.onChange(listener), signal, 200)) {
       yield this.all().map((connection) => ({
         connection,
-        glance: this.#glance(connection.id),
+        glance: this.#summarize(connection.id),
       }))
     }
   }
 
-  /** Closes every link. */
   async close(): Promise<void> {
     this.#closed.abort()
-    for (const open of this.#open.values()) this.#await(open.close())
+    for (const open of this.#open.values()) this.#trackClose(open.close())
     this.#listeners.clear()
     await Promise.all(this.#closing)
   }
 
   async #connectInTurn(id: string): Promise<void> {
-    const release = await this.#turns.take(this.#closed.signal).catch(() => null)
+    const release = await this.#connectSlots.acquire(this.#closed.signal).catch(() => null)
     this.#waiting.delete(id)
     const open = this.#open.get(id)
-    // Somebody may have removed, disconnected or opened it since.
-    if (release !== null && open?.state.state === 'idle' && !this.#parked.has(id)) {
-      const turn = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(turnMs)])
-      // What keeps it from connecting is in its state.
+    // The connection may have been removed, disconnected or opened while it was queued.
+    if (release !== null && open?.state.state === 'idle' && !this.#disconnected.has(id)) {
+      const turn = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CONNECT_SLOT_MS)])
+      // Errors are reported through the connection state.
       await open.link
         .ready(turn)
-        .then(() => open.feed.glanced(turn))
+        .then(() => open.feed.partiallySynced(turn))
         .catch(() => {})
     }
     release?.()
   }
 
-  #glance(id: string): LiveGlance {
-    const glance = this.#opened(id).glance(id)
+  #summarize(id: string): LiveSummary {
+    const glance = this.#getOrOpen(id).summary(id)
     const since = this.#waiting.get(id)
     if (since === undefined || glance.link.state !== 'idle') return glance
     return { ...glance, link: { state: 'connecting', since, step: 'Waiting for other clusters to connect' } }
   }
 
-  #park(id: string, isParked: boolean): void {
-    if (this.#parked.has(id) === isParked) return
-    this.#saved.setDisconnected(id, isParked)
-    if (!isParked) return void this.#parked.delete(id)
-    this.#parked.add(id)
+  #setDisconnected(id: string, isDisconnected: boolean): void {
+    if (this.#disconnected.has(id) === isDisconnected) return
+    this.#saved.setDisconnected(id, isDisconnected)
+    if (!isDisconnected) return void this.#disconnected.delete(id)
+    this.#disconnected.add(id)
     this.#waiting.delete(id)
   }
 
-  #opened(id: string): OpenCluster {
+  #getOrOpen(id: string): OpenCluster {
     const known = this.#open.get(id)
     if (known !== undefined) return known
     const saved = this.#list.get(id)
@@ -395,42 +391,42 @@ export class Clusters {
         savedName: () => this.#managers()?.savedName(id) ?? null,
         couldLead: () => this.#managers()?.couldLead(id) ?? false,
         find: async (signal) => (await this.#managers()?.otherManager(id, signal)) ?? null,
-        prepare: () => this.#managers()?.proveManagers(id),
+        prepare: () => this.#managers()?.verifyManagerRoutes(id),
         goneAddress: (signal) => this.goneAddress(id, signal),
       },
       this.#linkDeps,
-      this.#swarms.of(id) !== null,
+      this.#swarms.get(id) !== null,
       this.#observers.recorder(id),
     )
     open.link.onState(() => this.#changed())
     open.feed.onChange(() => {
-      this.#remember(id, open.feed)
+      this.#saveSwarmId(id, open.feed)
       this.#changed()
     })
     this.#open.set(id, open)
     return open
   }
 
-  #remember(id: string, feed: ClusterFeed): void {
+  #saveSwarmId(id: string, feed: ClusterFeed): void {
     const swarmId = feed.state.info?.swarmId
-    // A picture of an earlier way may be that of another swarm.
+    // State from a previous endpoint may belong to a different swarm.
     if (!feed.fresh || swarmId === undefined) return
     try {
-      this.#swarms.see(id, swarmId)
+      this.#swarms.record(id, swarmId)
     } catch (error) {
       this.#linkDeps.log('warn', 'The swarm of a connection could not be saved', { error: String(error) })
     }
   }
 
   #relink(saved: SavedConnection): void {
-    const open = this.#opened(saved.id)
-    this.#await(open.relink(saved.endpoint, this.#list.secretsOf(saved)))
-    if (!this.#parked.has(saved.id)) open.link.connect()
+    const open = this.#getOrOpen(saved.id)
+    this.#trackClose(open.relink(saved.endpoint, this.#list.secretsOf(saved)))
+    if (!this.#disconnected.has(saved.id)) open.link.connect()
   }
 
-  #await(closing: Promise<void>): void {
+  #trackClose(closing: Promise<void>): void {
     const settled = closing.catch((error: unknown) => {
-      this.#linkDeps.log('warn', 'A link did not close cleanly', { error: String(error) })
+      this.#linkDeps.log('warn', 'A connection did not close cleanly', { error: String(error) })
     })
     this.#closing.add(settled)
     void settled.finally(() => this.#closing.delete(settled))
@@ -442,12 +438,12 @@ export class Clusters {
 
   #waitsForSecret(id: string): boolean {
     const state = this.#open.get(id)?.state
-    const asked = state?.state === 'failed' ? state.error.code : null
-    return asked === 'ssh.secretNeeded' || asked === 'ssh.passphraseNeeded'
+    const code = state?.state === 'failed' ? state.error.code : null
+    return code === 'ssh.secretNeeded' || code === 'ssh.passphraseNeeded'
   }
 
   #describe(saved: SavedConnection): Connection {
-    const swarmId = this.#swarms.of(saved.id)
+    const swarmId = this.#swarms.get(saved.id)
     return {
       ...saved,
       demo: saved.endpoint.kind === 'demo',

@@ -1,20 +1,21 @@
-// A node whose certificate has expired, in its engine's words. A node renews its own while it sees a manager; one that was off
-// for longer than it lasts (90 days by default) cannot any more.
+// Parses Docker's error for an expired node certificate. A node renews its certificate while it can reach a
+// manager. If it is offline for longer than the validity period (90 days by default), it no longer can.
 
-const form = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
+const EXPIRED_PATTERN = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 
 /**
- * One sentence without its full stop, with the machine's clock: that may be what is wrong.
- * @param error as GET /info has it @returns null where it is about anything else
+ * Returns one sentence without a period, or null for any other error. Includes the node's time, because a
+ * wrong clock may be the real cause.
+ * @param error the swarm error from GET /info
  */
-export function expiredInWords(error: string): string | null {
-  const [, until, now] = form.exec(error) ?? []
+export function describeExpiredCertificate(error: string): string | null {
+  const [, until, now] = EXPIRED_PATTERN.exec(error) ?? []
   if (until === undefined || now === undefined) return null
-  return `Its certificate expired on ${minute(until)}, and its clock says ${minute(now)}`
+  return `Its certificate expired on ${formatToMinute(until)}, and its clock says ${formatToMinute(now)}`
 }
 
-/** `2026-01-31 10:00 UTC` of `Sat, 31 Jan 2026 10:00:00 UTC`; as it is where it reads otherwise. */
-function minute(date: string): string {
+/** Turns `Sat, 31 Jan 2026 10:00:00 UTC` into `2026-01-31 10:00 UTC`. Returns an unparsable date unchanged. */
+function formatToMinute(date: string): string {
   const time = Date.parse(date)
   if (Number.isNaN(time)) return date
   const iso = new Date(time).toISOString()

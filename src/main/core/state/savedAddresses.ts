@@ -1,6 +1,6 @@
-// Where an engine listens and what it tells the other nodes, as it keeps that in `swarm/docker-state.json`.
+// The listen and advertise addresses that Docker saves in `swarm/docker-state.json`.
 import { z } from 'zod'
-import { jsonOf } from '../platform/jsonOf.ts'
+import { tryParseJson } from '../platform/tryParseJson.ts'
 
 const saved = z.object({
   ListenAddr: z.string().catch(''),
@@ -9,51 +9,57 @@ const saved = z.object({
 })
 
 export interface SavedAddresses {
-  /** As in `0.0.0.0:2377`; empty where it is not known. */
+  /** As in `0.0.0.0:2377`; empty if unknown. */
   readonly listen: string
   /** As in `10.0.0.11:2377`. */
   readonly advertise: string
   readonly dataPath: string
 }
 
-/** Null where the text is no such file. */
-export function savedAddresses(text: string): SavedAddresses | null {
-  const found = saved.safeParse(jsonOf(text))
+/** Null if the text is not a valid state file. */
+export function parseSavedAddresses(text: string): SavedAddresses | null {
+  const found = saved.safeParse(tryParseJson(text))
   if (!found.success) return null
   const { ListenAddr: listen, AdvertiseAddr: advertise, DataPathAddr: dataPath } = found.data
   return { listen, advertise, dataPath }
 }
 
-/** `10.0.0.11` of `10.0.0.11:2377`, `::1` of `[::1]:2377`. */
+/** Turns `10.0.0.11:2377` into `10.0.0.11`, and `[::1]:2377` into `::1`. */
 export function hostOf(address: string): string {
   const bracketed = /^\[([^\]]*)\]/.exec(address)?.[1]
   if (bracketed !== undefined) return bracketed
   return address.split(':').length > 2 ? address : address.replace(/:\d*$/, '')
 }
 
-/** `[::1]:2377` of `::1`. */
-export const withHost = (host: string, port: string): string =>
+/** Puts IPv6 addresses in brackets, as in `[::1]:2377`. */
+export const joinHostPort = (host: string, port: string): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
-const swarmPort = '2377'
+const DEFAULT_SWARM_PORT = '2377'
 export const portOf = (address: string): string =>
-  /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? swarmPort
+  /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? DEFAULT_SWARM_PORT
 
-/** The address given, else the one the other nodes know, else that of the default route. Null: there is none. */
-export const advertised = (
-  asked: string | undefined,
+/** Prefers the requested address, then the previous one, then the default route's. Null if the host has none. */
+export const chooseAdvertiseAddress = (
+  requested: string | undefined,
   before: string,
-  own: readonly string[],
-): string | null => asked ?? (own.includes(before) ? before : (own[0] ?? null))
+  localAddresses: readonly string[],
+): string | null => requested ?? (localAddresses.includes(before) ? before : (localAddresses[0] ?? null))
 
-/** Listens everywhere where the address is none of this machine, on the same port. */
-export function fitting(kept: SavedAddresses, own: readonly string[], advertise: string): SavedAddresses {
-  const has = (address: string): boolean => own.includes(hostOf(address))
-  const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(kept.listen))
+/** If this host does not have the saved listen address, listens on all interfaces with the same port. */
+export function adaptAddresses(
+  stored: SavedAddresses,
+  localAddresses: readonly string[],
+  advertise: string,
+): SavedAddresses {
+  const has = (address: string): boolean => localAddresses.includes(hostOf(address))
+  const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(stored.listen))
   return {
     listen:
-      kept.listen !== '' && (isAnywhere || has(kept.listen)) ? kept.listen : `0.0.0.0:${portOf(kept.listen)}`,
+      stored.listen !== '' && (isAnywhere || has(stored.listen))
+        ? stored.listen
+        : `0.0.0.0:${portOf(stored.listen)}`,
     advertise,
-    dataPath: kept.dataPath === '' || has(kept.dataPath) ? kept.dataPath : '',
+    dataPath: stored.dataPath === '' || has(stored.dataPath) ? stored.dataPath : '',
   }
 }

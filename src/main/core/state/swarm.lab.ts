@@ -1,12 +1,12 @@
-// The read verbs, the live picture and logs on a real swarm over SSH, checked against the docker CLI.
+// Queries, live cluster state and logs on a real swarm over SSH, checked against the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { ClusterFeed } from './clusterFeed.ts'
-import { pastEvents } from './read/events.ts'
-import { clusterInfo } from './read/info.ts'
+import { readPastEvents } from './read/events.ts'
+import { readClusterInfo } from './read/info.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerCli, labConnection, registry } from '../../../testing/lab/labLink.ts'
+import { dockerCli, labConnection, registry } from '../../../testing/lab/labConnection.ts'
 import { readLogs } from '../logs/logs.ts'
 import { listNetworks } from './read/networks.ts'
 import { listNodes } from './read/nodes.ts'
@@ -31,9 +31,10 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     await create('lab-read-web', '--replicas', '2', `${registry}/web:1.0`)
     await create('lab-read-none', '--constraint', 'node.labels.disk==ssd', `${registry}/web:1.0`)
     await create('lab-read-tty', '-t', `${registry}/chatty:1.0`)
-    // An engine remembers its last 256 events, and each container that ends makes some: not on the one that is asked.
-    const away = ['--constraint', 'node.hostname!=node1']
-    await create('lab-read-crash', '--restart-delay', '1s', ...away, `${registry}/crash:1.0`)
+    // Docker keeps only its last 256 events, and every container exit adds some. Keep the crashing service
+    // off the node whose events are read.
+    const notOnNode1 = ['--constraint', 'node.hostname!=node1']
+    await create('lab-read-crash', '--restart-delay', '1s', ...notOnNode1, `${registry}/crash:1.0`)
     await create('lab-read-chatty', '--replicas', '2', '--env', 'RATE=1000', `${registry}/chatty:1.0`)
     await eventually(async () => {
       expect(await getService(engine, 'lab-read-web', signal)).toMatchObject({ running: 2 })
@@ -52,13 +53,13 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     if (ids.length > 0) await dockerCli('service', 'rm', ...ids)
   }
 
-  it('is listed as the docker CLI lists it', async () => {
+  it('lists the same objects as the Docker CLI', async () => {
     const nodes = await listNodes(engine, signal)
-    const told = await dockerCli('node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.Availability}}')
+    const output = await dockerCli('node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.Availability}}')
     expect(nodes.map((n) => `${n.hostname} ${n.state} ${n.availability}`).sort()).toEqual(
-      told.toLowerCase().split('\n').sort(),
+      output.toLowerCase().split('\n').sort(),
     )
-    // Those of stacks that were removed before may just be going.
+    // The networks of previously removed stacks may still be disappearing.
     await eventually(async () => {
       const networks = await listNetworks(engine, signal)
       const names = await dockerCli(
@@ -70,7 +71,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
       )
       expect(networks.map((n) => `${n.name} ${n.driver} ${n.scope}`).sort()).toEqual(names.split('\n').sort())
     })
-    expect(await clusterInfo(engine, signal)).toMatchObject({ nodeName: 'node1', nodes: nodes.length })
+    expect(await readClusterInfo(engine, signal)).toMatchObject({ nodeName: 'node1', nodes: nodes.length })
     const web = await getService(engine, 'lab-read-web', signal)
     expect(web).toMatchObject({ running: 2, desired: 2, health: 'running', reason: null })
     const tasks = await listServiceTasks(engine, 'lab-read-web', signal)
@@ -78,8 +79,8 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(tasks.map((each) => each.id).sort()).toEqual(ps.split('\n').sort())
   })
 
-  it('tells in plain words why a service is not as asked', async () => {
-    // Before, it is still starting
+  it('explains why a service is degraded', async () => {
+    // At first the service counts as starting.
     await eventually(async () =>
       expect(await getService(engine, 'lab-read-none', signal)).toMatchObject({
         health: 'degraded',
@@ -110,38 +111,38 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     })
   })
 
-  it('remembers its events in words', async () => {
-    const { events } = await pastEvents(engine, signal)
-    const of = events.filter((each) => each.actorName === 'lab-read-web').map((each) => each.text)
-    expect(of).toContain('created')
-    expect(of).toContain('scaled from 2 to 3')
+  it('describes past events', async () => {
+    const { events } = await readPastEvents(engine, signal)
+    const texts = events.filter((each) => each.actorName === 'lab-read-web').map((each) => each.text)
+    expect(texts).toContain('created')
+    expect(texts).toContain('scaled from 2 to 3')
   })
 
-  it('gives past lines in time order, as many a task as asked for', async () => {
+  it('returns the requested number of past lines per task, in time order', async () => {
     let lines: ReturnType<typeof linesOf> = []
-    // Once each has written so many.
+    // Wait until each task has written enough lines.
     await eventually(async () => {
       lines = (await readAll({ id: 'lab-read-chatty', tail: 200 })).flatMap(linesOf)
       const perTask = Map.groupBy(lines, (each) => each.taskId)
-      expect([...perTask.values()].map((own) => own.length)).toEqual([200, 200])
+      expect([...perTask.values()].map((taskLines) => taskLines.length)).toEqual([200, 200])
     })
     expect(lines.map((each) => each.at)).toEqual(lines.map((each) => each.at).sort())
     expect(lines.map((each) => each.seq)).toEqual(lines.map((_, i) => i))
   })
 
-  it('follows 1000 lines a second of each task without losing or repeating one', async () => {
-    const ending = new AbortController()
+  it('follows 1000 lines per second per task without gaps or duplicates', async () => {
+    const controller = new AbortController()
     const texts = new Map<string, number[]>()
     let live = false
     const isEnough = () => texts.size === 2 && [...texts.values()].every((numbers) => numbers.length > 3000)
-    const late = Date.now() + 120_000
-    for await (const item of open({ id: 'lab-read-chatty', follow: true, tail: 50 }, ending.signal)) {
+    const deadline = Date.now() + 120_000
+    for await (const item of open({ id: 'lab-read-chatty', follow: true, tail: 50 }, controller.signal)) {
       live ||= item.kind === 'live'
       for (const { taskId, text } of linesOf(item)) {
         if (!texts.has(taskId)) texts.set(taskId, [])
         texts.get(taskId)?.push(Number(/^line (\d+)/.exec(text)?.[1]))
       }
-      if (isEnough() || Date.now() > late) ending.abort()
+      if (isEnough() || Date.now() > deadline) controller.abort()
     }
     expect(live).toBe(true)
     expect(texts.size).toBe(2)
@@ -152,19 +153,19 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     }
   })
 
-  it('follows new tasks of a service whose tasks die, each line once', async () => {
-    const ending = new AbortController()
+  it('follows the new tasks of a crashing service without duplicate lines', async () => {
+    const controller = new AbortController()
     const byTask = new Map<string, number>()
-    const timer = setTimeout(() => ending.abort(), 120_000)
-    for await (const item of open({ id: 'lab-read-crash', follow: true, tail: 0 }, ending.signal)) {
+    const timer = setTimeout(() => controller.abort(), 120_000)
+    for await (const item of open({ id: 'lab-read-crash', follow: true, tail: 0 }, controller.signal)) {
       for (const line of linesOf(item)) {
         expect(line).toMatchObject({ stream: 'stderr', text: 'about to fail' })
         byTask.set(line.taskId, (byTask.get(line.taskId) ?? 0) + 1)
       }
-      if (byTask.size >= 2) ending.abort()
+      if (byTask.size >= 2) controller.abort()
     }
     clearTimeout(timer)
-    // Those of a third may come together with those of the second.
+    // Lines from a third task may arrive in the same batch as those from the second.
     expect(byTask.size).toBeGreaterThanOrEqual(2)
     expect([...byTask.values()].filter((count) => count !== 1)).toEqual([])
   })
@@ -175,7 +176,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(lines[0]?.text).toMatch(/^line \d+ from [0-9a-f]+$/)
   })
 
-  it('ends the log of a task that is done, even when followed', async () => {
+  it('ends the log of a finished task, even in follow mode', async () => {
     const tasks = await listServiceTasks(engine, 'lab-read-crash', signal)
     const done = tasks.find((each) => each.phase === 'failed')
     const target = { kind: 'task', id: done?.id ?? '' } as const
@@ -185,16 +186,16 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(items.flatMap(linesOf).map((each) => each.text)).toEqual(['about to fail'])
   })
 
-  it('has no log of a service that is not there', async () => {
+  it('fails to read the log of a missing service', async () => {
     await expect(readAll({ id: 'lab-read-nope', tail: 5 })).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 
   function open(
     { id, follow = false, tail }: { id: string; follow?: boolean; tail: number },
-    until: AbortSignal,
+    abortSignal: AbortSignal,
   ): AsyncGenerator<LogItem> {
     const query = { target: { kind: 'service', id }, follow, tail, since: undefined } as const
-    return readLogs((s) => link.ready(s), query, until)
+    return readLogs((s) => link.ready(s), query, abortSignal)
   }
   async function readAll(query: { id: string; tail: number }): Promise<LogItem[]> {
     const items: LogItem[] = []

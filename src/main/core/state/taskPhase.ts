@@ -1,21 +1,21 @@
-// How a task is drawn: its present state seen against the state that is wanted of it.
+// Derives a task's display phase from its current and desired state.
 import { assertNever } from '../../../shared/errors.ts'
 import type { TaskPhase, TaskState } from '../../../shared/model/task.ts'
 
-/** Once any of these is wanted, the task is on its way out. */
-const wantedGone: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])
+/** Desired states that mean the task is being shut down. */
+const SHUTDOWN_STATES: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])
 
 /**
  * @param state Status.State @param desired DesiredState
- * @param isLost whether its node is down: the engine goes on telling the last state that it heard of, for a day
+ * @param isNodeDown Docker keeps reporting the last known state of tasks on a down node for a day
  */
-export function taskPhaseOf(state: TaskState, desired: TaskState, isLost = false): TaskPhase {
-  const phase = phaseThere(state, desired)
-  return isLost && !hasEnded(phase) ? 'ended' : phase
+export function taskPhaseOf(state: TaskState, desired: TaskState, isNodeDown = false): TaskPhase {
+  const phase = getReportedPhase(state, desired)
+  return isNodeDown && !hasEnded(phase) ? 'ended' : phase
 }
 
-function phaseThere(state: TaskState, desired: TaskState): TaskPhase {
-  const leaving = wantedGone.has(desired)
+function getReportedPhase(state: TaskState, desired: TaskState): TaskPhase {
+  const leaving = SHUTDOWN_STATES.has(desired)
   switch (state) {
     case 'new':
     case 'allocated':
@@ -43,6 +43,6 @@ function phaseThere(state: TaskState, desired: TaskState): TaskPhase {
   }
 }
 
-/** Whether nothing more comes of it: its output is complete and it holds no resources. */
+/** A finished task produces no more output and holds no resources. */
 export const hasEnded = (phase: TaskPhase): boolean =>
   phase === 'failed' || phase === 'complete' || phase === 'ended'

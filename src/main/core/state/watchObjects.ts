@@ -1,9 +1,9 @@
-// The secrets or configs of a cluster each time one of them, or a service that may use them, changes.
+// Streams a cluster's secrets or configs whenever one of them or a service changes.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../docker/engine.ts'
-import { Pulse } from '../jobs/pulse.ts'
+import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { listObjects } from './read/swarmObjects.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -11,39 +11,39 @@ interface Feed {
   onEvent(listener: (event: SwarmEvent | null) => void): () => void
 }
 
-/** Events come in bursts, as when a stack is deployed; milliseconds. */
-const settleMs = 150
-/** An engine that cannot be asked is asked again so often; milliseconds. */
-const againMs = 30_000
+/** Events arrive in bursts, such as during a stack deploy. */
+const DEBOUNCE_MS = 150
+/** Also polls without an event, which retries a failed read. */
+const POLL_INTERVAL_MS = 30_000
 
-/** @param engine waits for the link. Errors: the first reading's; later ones are tried again with the next event */
+/** Throws only if the first read fails. Later reads are retried. @param engine waits for the connection */
 export async function* watchObjects(
   feed: Feed,
   engine: (signal: AbortSignal) => Promise<Engine>,
   kind: ObjectKind,
   signal: AbortSignal,
 ): AsyncGenerator<SwarmObject[], void, undefined> {
-  const changed = new Pulse()
+  const changed = new WakeableTimer()
   let shown: SwarmObject[]
   const stopListening = feed.onEvent((event) => {
-    if (event === null || event.type === kind || event.type === 'service') changed.beat()
+    if (event === null || event.type === kind || event.type === 'service') changed.wake()
   })
   try {
     shown = await listObjects(await engine(signal), kind, signal)
     yield shown
     while (!signal.aborted) {
-      await changed.wait(againMs, signal)
-      await pause(settleMs, signal)
+      await changed.wait(POLL_INTERVAL_MS, signal)
+      await pause(DEBOUNCE_MS, signal)
       if (signal.aborted) return
-      let now: SwarmObject[]
+      let latest: SwarmObject[]
       try {
-        now = await listObjects(await engine(signal), kind, signal)
+        latest = await listObjects(await engine(signal), kind, signal)
       } catch {
         continue
       }
-      if (isDeepStrictEqual(now, shown)) continue
-      shown = now
-      yield now
+      if (isDeepStrictEqual(latest, shown)) continue
+      shown = latest
+      yield latest
     }
   } finally {
     stopListening()

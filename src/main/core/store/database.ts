@@ -1,5 +1,5 @@
-// Opens the one database file, `swarmdeck.db` in the data folder, readable by this OS account only. A damaged file or
-// one of a newer release is reported and left exactly as it is.
+// Opens `swarmdeck.db` in the data folder, readable only by this OS account. A corrupt file, or one from a newer release,
+// is reported and never modified.
 import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -11,8 +11,8 @@ import { migrate, schemaVersion } from './migrations.ts'
 const fileName = 'swarmdeck.db'
 
 /**
- * Opens (creating it where missing) the database in `dataDir` and brings it to this release's version.
- * Errors: `store.failed` where the folder cannot be written, or the file is damaged or of a newer release.
+ * Opens or creates the database and migrates it to the current schema.
+ * Errors: `store.failed` if the folder is not writable, or the file is corrupt or from a newer release.
  */
 export function openDatabase(dataDir: string): DatabaseSync {
   const path = join(dataDir, fileName)
@@ -20,17 +20,17 @@ export function openDatabase(dataDir: string): DatabaseSync {
   preparePrivateFile(path)
   let database: DatabaseSync | undefined
   try {
-    // The desktop and the browser host may have it open at once: a writer waits for the other that long.
+    // The desktop app and the browser host may share the file, so a writer waits for the other's lock.
     database = new DatabaseSync(path, { timeout: 3000 })
     const version = versionOf(database)
     if (version > schemaVersion) {
       throw new AppError(
         'store.failed',
-        `${path} was written by a newer Swarmdeck (version ${version} of its shape; this one knows ${schemaVersion}).`,
-        { hint: 'Upgrade Swarmdeck, or start it with another data folder. The file was left as it is.' },
+        `${path} was written by a newer Swarmdeck (schema version ${version}; this release supports up to ${schemaVersion}).`,
+        { hint: 'Upgrade Swarmdeck, or start it with another data folder. The file was not changed.' },
       )
     }
-    if (!isSound(database)) throw new Error('the integrity check failed')
+    if (!passesIntegrityCheck(database)) throw new Error('the integrity check failed')
     database.exec('PRAGMA journal_mode = WAL')
     database.exec('PRAGMA synchronous = NORMAL')
     database.exec('PRAGMA foreign_keys = ON')
@@ -42,26 +42,25 @@ export function openDatabase(dataDir: string): DatabaseSync {
     database?.close()
     if (error instanceof AppError) throw error
     throw new AppError('store.failed', `${path} cannot be opened: ${reasonOf(error)}.`, {
-      hint: 'Move the file away or restore it from a backup, then start again. It was left as it is.',
+      hint: 'Move the file elsewhere or restore it from a backup, then restart Swarmdeck. The file was not changed.',
       cause: error,
     })
   }
 }
 
-/** One of the same shape that ends with the program. */
-export function passingDatabase(): DatabaseSync {
+export function openMemoryDatabase(): DatabaseSync {
   const database = new DatabaseSync(':memory:')
   migrate(database, 0)
   return database
 }
 
-/** Runs one piece of work on the database; what SQLite throws becomes `store.failed`. */
-export function inStore<T>(what: string, work: () => T): T {
+/** Converts SQLite errors to `store.failed`. `operation` completes "The database could not …". */
+export function withStoreErrors<T>(operation: string, work: () => T): T {
   try {
     return work()
   } catch (error) {
     if (error instanceof AppError) throw error
-    throw new AppError('store.failed', `The database could not ${what}: ${reasonOf(error)}.`, {
+    throw new AppError('store.failed', `The database could not ${operation}: ${reasonOf(error)}.`, {
       cause: error,
     })
   }
@@ -85,12 +84,12 @@ export function writeDurably<T>(database: DatabaseSync, write: () => T): T {
 export function storedDocument<T>(database: DatabaseSync, name: string, schema: ZodType<T>) {
   return {
     read: (): T | null =>
-      inStore(`read the ${name}`, () => {
+      withStoreErrors(`read the ${name}`, () => {
         const text = database.prepare('SELECT document FROM documents WHERE name = ?').get(name)?.['document']
         return typeof text === 'string' ? (schema.safeParse(JSON.parse(text)).data ?? null) : null
       }),
     write: (value: T | null): void =>
-      inStore(`save the ${name}`, () => {
+      withStoreErrors(`save the ${name}`, () => {
         database.prepare('INSERT OR REPLACE INTO documents VALUES (?, ?)').run(name, JSON.stringify(value))
       }),
   }
@@ -103,12 +102,12 @@ function prepareFolder(dataDir: string): void {
       return
     }
     const entries = readdirSync(dataDir)
-    const facts = statSync(dataDir)
-    // A folder that serves others too (such as /tmp, or a home) is not ours to close; the file itself is private.
+    const stats = statSync(dataDir)
+    // Do not restrict a shared folder such as /tmp or a home folder. The database file itself is private.
     const isOurs = (name: string): boolean => name === 'chromium' || name.startsWith('swarmdeck.')
     const ours = entries.includes(fileName) || entries.every(isOurs)
     const shared =
-      (facts.mode & 0o1000) !== 0 || (process.getuid !== undefined && facts.uid !== process.getuid())
+      (stats.mode & 0o1000) !== 0 || (process.getuid !== undefined && stats.uid !== process.getuid())
     if (ours && !shared) chmodSync(dataDir, 0o700)
   } catch (error) {
     throw new AppError('store.failed', `The data folder ${dataDir} cannot be used: ${reasonOf(error)}.`, {
@@ -133,7 +132,7 @@ function versionOf(database: DatabaseSync): number {
   return version
 }
 
-const isSound = (database: DatabaseSync): boolean =>
+const passesIntegrityCheck = (database: DatabaseSync): boolean =>
   database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] === 'ok'
 
 const reasonOf = (error: unknown): string => errorMessage(error).replace(/\.$/, '')

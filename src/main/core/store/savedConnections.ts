@@ -1,9 +1,9 @@
-// The saved connections. The endpoint is kept as JSON and never holds a secret: those are sealed in a table of their own.
+// Endpoints are stored as JSON without their secrets, which are encrypted in a separate table.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 export interface SavedConnection {
   readonly id: string
@@ -14,15 +14,15 @@ export interface SavedConnection {
   readonly createdAt: string
 }
 
-/** Reads and writes the table `connections`. Every function throws `store.failed` where SQLite does. */
+/** All methods throw `store.failed` on SQLite errors. */
 export interface SavedConnections {
   /** In the order they were added. */
   list(): SavedConnection[]
   insert(connection: SavedConnection): void
   update(connection: SavedConnection): void
-  /** Its sealed secrets go with it. */
+  /** Also deletes the connection's saved secrets. */
   remove(id: string): void
-  /** Ids of those that the user disconnected: they stay so until the user connects them. */
+  /** The IDs of connections that the user disconnected. They do not reconnect automatically. */
   disconnected(): string[]
   setDisconnected(id: string, isDisconnected: boolean): void
 }
@@ -35,7 +35,6 @@ const row = z.object({
   created_at: z.string(),
 })
 
-/** The saved connections of this database. */
 export function savedConnections(database: DatabaseSync): SavedConnections {
   const write = (sql: string, each: SavedConnection): void => {
     database.prepare(sql).run({
@@ -48,14 +47,14 @@ export function savedConnections(database: DatabaseSync): SavedConnections {
   }
   return {
     list: () =>
-      inStore('read the connections', () =>
+      withStoreErrors('read the connections', () =>
         database
           .prepare('SELECT id, name, read_only, endpoint, created_at FROM connections ORDER BY rowid')
           .all()
           .map(readRow),
       ),
     insert: (each) =>
-      inStore('save the connection', () =>
+      withStoreErrors('save the connection', () =>
         write(
           `INSERT INTO connections (id, name, read_only, endpoint, created_at)
            VALUES ($id, $name, $read_only, $endpoint, $created_at)`,
@@ -63,7 +62,7 @@ export function savedConnections(database: DatabaseSync): SavedConnections {
         ),
       ),
     update: (each) =>
-      inStore('save the connection', () =>
+      withStoreErrors('save the connection', () =>
         write(
           `UPDATE connections SET name = $name, read_only = $read_only, endpoint = $endpoint, created_at = $created_at
            WHERE id = $id`,
@@ -71,18 +70,18 @@ export function savedConnections(database: DatabaseSync): SavedConnections {
         ),
       ),
     remove: (id) =>
-      inStore('remove the connection', () => {
+      withStoreErrors('remove the connection', () => {
         database.prepare('DELETE FROM connections WHERE id = ?').run(id)
       }),
     disconnected: () =>
-      inStore('read the connections', () =>
+      withStoreErrors('read the connections', () =>
         database
           .prepare('SELECT id FROM connections WHERE disconnected = 1')
           .all()
           .map((each) => z.object({ id: z.string() }).parse(each).id),
       ),
     setDisconnected: (id, isDisconnected) =>
-      inStore('save the connection', () => {
+      withStoreErrors('save the connection', () => {
         database
           .prepare('UPDATE connections SET disconnected = ? WHERE id = ?')
           .run(isDisconnected ? 1 : 0, id)

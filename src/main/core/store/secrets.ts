@@ -1,79 +1,80 @@
-// Passwords, passphrases and unlock keys, each with whoever it belongs to (`owners`): sealed into the database by the
-// keychain or with a key file, else kept in memory until the program ends. Nothing here is ever logged or sent out of main.
+// Stores passwords, passphrases and unlock keys by owner (see `owners`). They are encrypted in the database with the
+// keychain or a key file, or otherwise held only in memory. Never log them or send them out of the main process.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { hopsOf } from './endpointSecrets.ts'
-import { sudoHop, type Endpoint, type SecretState } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, type Endpoint, type SecretState } from '../../../shared/model/connection.ts'
 import type { Log, SecretStore } from '../deps.ts'
 import type { EndpointSecrets } from './endpointSecrets.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
-interface KeptSecret {
+interface CachedSecret {
   readonly secret: string
-  /** Whether it is in the database, sealed. */
+  /** False if the secret is only in memory. */
   readonly saved: boolean
 }
 
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
-/** Whose secret it is. A connection's is its id. */
+/** Owner keys. A connection's key is its ID. An owner with a single secret stores it as hop 0. */
 export const owners = {
-  /** A node's own way (model/nodeLink.ts). */
+  /** The credentials of a node's custom route (model/nodeLink.ts). */
   node: (connectionId: string, nodeId: string): string => `node:${connectionId}:${nodeId}`,
-  /** A machine of a set-up, or its shared login (null). */
+  /** The credentials of a server in a setup, or the shared credentials if `machineId` is null. */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
-  /** The unlock key of the swarm that a set-up makes, as hop 0. No machine's id begins with `node:`. */
+  /** The unlock key of the swarm that a setup creates. Server IDs never start with `node:`. */
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
-  /** The password or token of a registry login, as hop 0. */
+  /** A registry password or token. */
   registry: (server: string): string => `registry:${server}`,
-  /** The address of a webhook that is told of alerts, as hop 0. */
+  /** The webhook URL of an alert channel. */
   alertChannel: (channelId: string): string => `alertChannel:${channelId}`,
-  /** Of a Git server, as in `https://github.com`: `USER:TOKEN` as hop 0. */
+  /** `USER:TOKEN` for a Git server such as `https://github.com`. */
   gitServer: (origin: string): string => `git:${origin}`,
-  /** What builds of an app read, as JSON, as hop 0. */
+  /** An app's build secrets, as JSON. */
   app: (connectionId: string, app: string): string => `app:${connectionId}:${app}`,
-  /** What deliveries to a cluster's webhook are signed with, as hop 0. */
+  /** The signing secret of a cluster's webhook. */
   webhook: (connectionId: string): string => `webhook:${connectionId}`,
-  /** The URL of the heartbeat, as hop 0. */
+  /** The heartbeat URL. */
   heartbeat: (heartbeatId: string): string => `heartbeat:${heartbeatId}`,
-  /** Of the login on the always-on host. */
+  /** The credentials for the always-on host. */
   alwaysOn: 'alwaysOn',
-  /** The password of a CIFS share's profile, as hop 0. */
+  /** The password of a CIFS share profile. */
   share: (profileId: string): string => `share:${profileId}`,
-  /** The variables that were given beside a stack's files, as hop 0; digests of its secrets, as hop 1. */
+  /** Hop 0 holds the variables supplied with a stack's files. Hop 1 holds the digests of its secrets. */
   revision: (revisionId: string): string => `revision:${revisionId}`,
-  /** The unlock key of a swarm, as hop 0. */
+  /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
-  /** Unlock keys that a manager of the swarm may need besides, from hop 0 on. */
+  /** Additional unlock keys that a manager may need, one per hop. */
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
-  /** The unlock key that opens a backup, as hop 0. */
+  /** The unlock key that a swarm backup requires. */
   backup: (backupId: string): string => `backup:${backupId}`,
-  /** The login of a destination of backups, by hop, or its S3 secret key as hop 0. */
+  /** The credentials of a backup destination by hop, or its S3 secret key as hop 0. */
   destination: (name: string): string => `destination:${name}`,
-  /** What encrypts the backups there, as hop 0. */
+  /** The passphrase that encrypts a destination's backups. */
   destinationPassphrase: (name: string): string => `destinationPassphrase:${name}`,
 }
 
-/** Whether the user knows it anyway. An unlock key may open a backup, and a revision may be the only place of its variables. */
-const isTyped = (owner: string): boolean => !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
+/** Unlock keys and revision variables may exist nowhere else, so the user cannot be asked for them again. */
+const canBeReentered = (owner: string): boolean =>
+  !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
 
-/** Holds the opened secrets of all owners for as long as the program runs. */
+/** Holds all decrypted secrets in memory while Swarmdeck runs. */
 export class Secrets {
   readonly #database: DatabaseSync
-  #safe: SecretStore
+  #secretStore: SecretStore
   readonly #log: Log
-  readonly #kept = new Map<string, Map<number, KeptSecret>>()
+  readonly #cache = new Map<string, Map<number, CachedSecret>>()
   readonly #unsaved = new Set<string>()
 
-  constructor(database: DatabaseSync, safe: SecretStore, log: Log) {
+  constructor(database: DatabaseSync, secretStore: SecretStore, log: Log) {
     this.#database = database
-    this.#safe = safe
+    this.#secretStore = secretStore
     this.#log = log
   }
 
-  /** Opens what is sealed. One that the OS no longer opens counts as missing: the user is asked again. */
+  /** Decrypts the saved secrets. A secret that cannot be decrypted counts as missing, so the user is prompted again. */
   async load(): Promise<void> {
-    const rows = inStore('read the secrets', () =>
+    const rows = withStoreErrors('read the secrets', () =>
       this.#database
         .prepare('SELECT owner, hop, sealed FROM secrets WHERE sealer = ?')
         .all(this.#sealer)
@@ -81,186 +82,184 @@ export class Secrets {
     )
     await Promise.all(
       rows.map(async ({ owner, hop, sealed }) => {
-        const isWeak = this.#safe.isWeak?.(sealed) ?? false
-        if (!this.#safe.persistent && !isWeak) return
+        const isWeak = this.#secretStore.isWeak?.(sealed) ?? false
+        if (!this.#secretStore.persistent && !isWeak) return
         let secret: string
         try {
-          secret = await this.#safe.open(sealed)
+          secret = await this.#secretStore.open(sealed)
         } catch (error) {
-          this.#log('warn', 'A saved secret can no longer be opened', { owner, error: String(error) })
+          this.#log('warn', 'A saved secret could not be decrypted', { owner, error: String(error) })
           return
         }
         this.#remember(owner, hop, { secret, saved: true })
-        if (isWeak) await this.#strengthen(owner, hop, secret)
+        if (isWeak) await this.#replaceWeakSecret(owner, hop, secret)
       }),
     )
   }
 
-  /** Goes on with a keychain that answered late: opens what it sealed, and seals what was typed meanwhile. */
-  async adopt(safe: SecretStore): Promise<void> {
-    const typed = [...this.#kept].flatMap(([owner, hops]) =>
+  /** Switches to a keychain that responded late. Loads its secrets, then saves those entered in the meantime. */
+  async adopt(secretStore: SecretStore): Promise<void> {
+    const typed = [...this.#cache].flatMap(([owner, hops]) =>
       [...hops].map(([hop, { secret }]) => ({ owner, hop, secret })),
     )
-    this.#safe = safe
+    this.#secretStore = secretStore
     await this.load()
-    for (const { owner, hop, secret } of typed) await this.keep(owner, hop, secret)
+    for (const { owner, hop, secret } of typed) await this.save(owner, hop, secret)
   }
 
-  /** Whose secrets were saved with a key that anybody can know, and now last for this session only. */
+  /** Owners whose secrets were saved with a publicly known key and now last only for this session. */
   get unsaved(): readonly string[] {
     return [...this.#unsaved]
   }
 
-  /** As the link wants them. */
-  of(owner: string, endpoint: Endpoint): EndpointSecrets {
-    const kept = this.#kept.get(owner)
+  forEndpoint(owner: string, endpoint: Endpoint): EndpointSecrets {
+    const cached = this.#cache.get(owner)
     return {
-      hops: hopsOf(endpoint).map((_, hop) => kept?.get(hop)?.secret ?? null),
-      sudo: kept?.get(sudoHop)?.secret ?? null,
+      hops: hopsOf(endpoint).map((_, hop) => cached?.get(hop)?.secret ?? null),
+      sudo: cached?.get(SUDO_HOP)?.secret ?? null,
     }
   }
 
-  /** The names of all owners that begin so and have a secret. */
-  family(prefix: string): string[] {
-    return [...this.#kept]
+  /** Lists the owners that start with `prefix` and have a secret. */
+  listOwners(prefix: string): string[] {
+    return [...this.#cache]
       .filter(([owner, { size }]) => owner.startsWith(prefix) && size > 0)
       .map(([owner]) => owner)
       .sort()
   }
 
-  /** One secret; null where none is kept. */
-  one(owner: string, hop = 0): string | null {
-    return this.#kept.get(owner)?.get(hop)?.secret ?? null
+  get(owner: string, hop = 0): string | null {
+    return this.#cache.get(owner)?.get(hop)?.secret ?? null
   }
 
   get #sealer(): 'keychain' | 'keyFile' {
-    return this.#safe.sealer ?? 'keychain'
+    return this.#secretStore.sealer ?? 'keychain'
   }
 
   get persistent(): boolean {
-    return this.#safe.persistent
+    return this.#secretStore.persistent
   }
 
-  /** Why secrets are not saved; null where they are. */
+  /** Why secrets are not saved, or null if they are. */
   get reason(): string | null {
-    return this.#safe.reason
+    return this.#secretStore.reason
   }
 
   /**
-   * Keeps a secret: sealed where that lasts, else for this session. What the other host sealed stays: whoever types a password
-   * in the browser need not type it again on the desktop. Errors: `store.failed`.
+   * Saves a secret encrypted if possible, and otherwise for this session only. The other host's copy is preserved, so
+   * entering a password in the browser does not make the desktop app prompt again. Errors: `store.failed`.
    */
-  async keep(owner: string, hop: number, secret: string): Promise<void> {
+  async save(owner: string, hop: number, secret: string): Promise<void> {
     this.#remember(owner, hop, { secret, saved: false })
-    if (!this.#safe.persistent) return
-    const sealed = await this.#sealed(owner, secret)
-    // The older one would be used again at the next start.
-    if (sealed === null) return this.#deleteOwn(owner, hop)
-    this.#save(owner, hop, sealed)
+    if (!this.#secretStore.persistent) return
+    const sealed = await this.#tryEncrypt(owner, secret)
+    // Otherwise, the outdated secret would be loaded at the next start.
+    if (sealed === null) return this.#deleteRow(owner, hop)
+    this.#writeRow(owner, hop, sealed)
     this.#remember(owner, hop, { secret, saved: true })
   }
 
-  /** Keeps those that are given; the others stay as they are. Errors: `store.failed`. */
-  async keepAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
-    for (const [hop, secret] of [...hops.entries(), [sudoHop, sudo] as const])
-      if (secret !== null) await this.keep(owner, hop, secret)
+  /** Null entries leave the existing secret unchanged. Errors: `store.failed`. */
+  async saveAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
+    for (const [hop, secret] of [...hops.entries(), [SUDO_HOP, sudo] as const])
+      if (secret !== null) await this.save(owner, hop, secret)
   }
 
-  /** Gives what one owner has to another that has none: as it lies sealed, so also what only the other host can open. */
+  /** Does nothing if `to` has secrets. Copies the encrypted rows, including those that only the other host can decrypt. */
   copy(from: string, to: string): void {
-    inStore('copy the secrets', () => {
-      const isThere = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
-      if (isThere || this.#kept.has(to)) return
+    withStoreErrors('copy the secrets', () => {
+      const exists = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
+      if (exists || this.#cache.has(to)) return
       this.#database
         .prepare('INSERT INTO secrets SELECT ?, hop, sealer, sealed FROM secrets WHERE owner = ?')
         .run(to, from)
-      for (const [hop, kept] of this.#kept.get(from) ?? []) this.#remember(to, hop, kept)
+      for (const [hop, cached] of this.#cache.get(from) ?? []) this.#remember(to, hop, cached)
     })
   }
 
   forget(owner: string, hop: number): void {
-    this.#kept.get(owner)?.delete(hop)
-    inStore('remove the secret', () =>
+    this.#cache.get(owner)?.delete(hop)
+    withStoreErrors('remove the secret', () =>
       this.#database.prepare('DELETE FROM secrets WHERE owner = ? AND hop = ?').run(owner, hop),
     )
   }
 
-  /** Those of every owner whose name begins so, as all nodes of a connection; also what only the other host can open. */
-  forgetFamily(prefix: string): void {
-    for (const owner of this.#kept.keys()) if (owner.startsWith(prefix)) this.#kept.delete(owner)
-    inStore('remove the secrets', () =>
+  /** Deletes the secrets of all owners with this prefix, such as a connection's nodes, for both hosts. */
+  forgetByPrefix(prefix: string): void {
+    for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
+    withStoreErrors('remove the secrets', () =>
       this.#database.prepare('DELETE FROM secrets WHERE substr(owner, 1, length(?1)) = ?1').run(prefix),
     )
   }
 
   forgetAll(owner: string): void {
-    this.#kept.delete(owner)
-    inStore('remove the secrets', () =>
+    this.#cache.delete(owner)
+    withStoreErrors('remove the secrets', () =>
       this.#database.prepare('DELETE FROM secrets WHERE owner = ?').run(owner),
     )
   }
 
-  /** Where the secrets of this owner's endpoint are; `missing` where a password is needed and none is kept. */
+  /** How the endpoint's secrets are stored. `missing` means that a required password is not available. */
   state(owner: string, endpoint: Endpoint): SecretState {
-    const kept = this.#kept.get(owner)
+    const cached = this.#cache.get(owner)
     const hops = hopsOf(endpoint)
-    if (hops.some((hop, index) => hop.auth.kind === 'password' && !kept?.has(index))) return 'missing'
-    const held = [sudoHop, ...hops.keys()].flatMap((hop) => kept?.get(hop) ?? [])
+    if (hops.some((hop, index) => hop.auth.kind === 'password' && !cached?.has(index))) return 'missing'
+    const held = [SUDO_HOP, ...hops.keys()].flatMap((hop) => cached?.get(hop) ?? [])
     if (held.length === 0) return 'none'
     return held.every((each) => each.saved) ? 'saved' : 'session'
   }
 
-  /** Drops every opened secret from memory. */
+  /** Clears the decrypted secrets from memory. */
   close(): void {
-    this.#kept.clear()
+    this.#cache.clear()
   }
 
-  /** Seals anew what anybody could open. Without a keyring it leaves the database, where it can be typed again. */
-  async #strengthen(owner: string, hop: number, secret: string): Promise<void> {
-    if (this.#safe.persistent) {
-      const sealed = await this.#sealed(owner, secret)
-      if (sealed !== null) this.#save(owner, hop, sealed)
+  /** Re-encrypts a weakly encrypted secret. Without a keyring, deletes it from the database if the user can re-enter it. */
+  async #replaceWeakSecret(owner: string, hop: number, secret: string): Promise<void> {
+    if (this.#secretStore.persistent) {
+      const sealed = await this.#tryEncrypt(owner, secret)
+      if (sealed !== null) this.#writeRow(owner, hop, sealed)
       return
     }
-    if (!isTyped(owner)) {
-      this.#log('warn', 'A secret stays saved without a keyring: it may be the only copy', { owner })
+    if (!canBeReentered(owner)) {
+      this.#log('warn', 'A secret remains saved without a keyring because it may be the only copy', { owner })
       return
     }
-    this.#deleteOwn(owner, hop)
+    this.#deleteRow(owner, hop)
     this.#remember(owner, hop, { secret, saved: false })
     this.#unsaved.add(owner)
   }
 
-  /** Null where the OS refuses: it is kept for this session only then. */
-  async #sealed(owner: string, secret: string): Promise<Uint8Array | null> {
+  /** Returns null if encryption fails. */
+  async #tryEncrypt(owner: string, secret: string): Promise<Uint8Array | null> {
     try {
-      return await this.#safe.seal(secret)
+      return await this.#secretStore.seal(secret)
     } catch {
-      this.#log('warn', 'A secret could not be sealed; it is kept for this session only', { owner })
+      this.#log('warn', 'A secret could not be encrypted and is available for this session only', { owner })
       return null
     }
   }
 
-  #save(owner: string, hop: number, sealed: Uint8Array): void {
-    inStore('save the secret', () =>
+  #writeRow(owner: string, hop: number, sealed: Uint8Array): void {
+    withStoreErrors('save the secret', () =>
       this.#database
         .prepare('INSERT OR REPLACE INTO secrets (owner, hop, sealer, sealed) VALUES (?, ?, ?, ?)')
         .run(owner, hop, this.#sealer, sealed),
     )
   }
 
-  /** Deletes what this program sealed. */
-  #deleteOwn(owner: string, hop: number): void {
-    inStore('remove the secret', () =>
+  /** Deletes only this host's copy. */
+  #deleteRow(owner: string, hop: number): void {
+    withStoreErrors('remove the secret', () =>
       this.#database
         .prepare('DELETE FROM secrets WHERE owner = ? AND hop = ? AND sealer = ?')
         .run(owner, hop, this.#sealer),
     )
   }
 
-  #remember(owner: string, hop: number, kept: KeptSecret): void {
-    const hops = this.#kept.get(owner) ?? new Map<number, KeptSecret>()
-    hops.set(hop, kept)
-    this.#kept.set(owner, hops)
+  #remember(owner: string, hop: number, cached: CachedSecret): void {
+    const hops = this.#cache.get(owner) ?? new Map<number, CachedSecret>()
+    hops.set(hop, cached)
+    this.#cache.set(owner, hops)
   }
 }

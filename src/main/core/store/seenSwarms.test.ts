@@ -1,4 +1,3 @@
-// The swarm each connection led to, over restarts of the program.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,31 +25,31 @@ const saved = {
   createdAt: '2026-01-01T00:00:00.000Z',
 }
 
-test('is kept, changes with what was seen last, and is forgotten on request', async () => {
+test('persists the latest swarm ID until it is forgotten', async () => {
   const first = await open()
   first.connections.insert(saved)
-  expect(first.swarms.of('a')).toBeNull()
-  first.swarms.see('a', 'swarm1')
-  first.swarms.see('a', 'swarm2')
+  expect(first.swarms.get('a')).toBeNull()
+  first.swarms.record('a', 'swarm1')
+  first.swarms.record('a', 'swarm2')
   first.close()
   const second = await open()
-  expect(second.swarms.of('a')).toBe('swarm2')
+  expect(second.swarms.get('a')).toBe('swarm2')
   second.swarms.forget('a')
-  expect(second.swarms.of('a')).toBeNull()
+  expect(second.swarms.get('a')).toBeNull()
   second.close()
   const third = await open()
-  expect(third.swarms.of('a')).toBeNull()
+  expect(third.swarms.get('a')).toBeNull()
   third.close()
 })
 
-test('goes with its connection', async () => {
+test('deletes the swarm ID along with its connection', async () => {
   const first = await open()
   first.connections.insert(saved)
-  first.swarms.see('a', 'swarm1')
+  first.swarms.record('a', 'swarm1')
   first.connections.remove('a')
   first.connections.insert(saved)
   first.close()
   const second = await open()
-  expect(second.swarms.of('a')).toBeNull()
+  expect(second.swarms.get('a')).toBeNull()
   second.close()
 })

@@ -1,46 +1,56 @@
-// Operations from here that failed and were not mended since: what nobody watches, such as a deploy by itself, is told by these.
+// Finds operations that failed and have not succeeded since, so that unattended work such as an automatic deploy
+// raises an alert.
 import { newCommitOf } from '../../../shared/apps/appRecord.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
-import { partsOfEntry, type AuditEntry } from '../../../shared/model/audit.ts'
-import type { Parts } from '../../../shared/access/stackParts.ts'
+import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
+import type { StackResources } from '../../../shared/access/stackScope.ts'
 
 export interface Failure {
-  /** The same for each failure of the same thing. */
+  /** A key that is the same for repeated failures of one target. */
   readonly about: string
   readonly what: Extract<AlertRule['when'], { kind: 'failed' }>['what']
   readonly target: string
   readonly text: string
   readonly because: string | null
-  /** Of this stack the newest commit waits: its plan helps. */
+  /** The stack whose newest commit is not deployed. The alert links to its plan. */
   readonly stack?: string
-  /** The page of backups helps. */
+  /** Links the alert to the Backups page. */
   readonly isBackup?: boolean
   /** What to do, if no page shows it. */
   readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
   /** Tokens that are limited to stacks see the alert only if these objects are theirs. */
-  readonly concerns?: Parts
+  readonly concerns?: StackResources
 }
 
-/** So long a failure is told, should nobody try again; milliseconds. */
-export const failureLastsMs = 24 * 3_600_000
+/** How long a failure alert fires if the operation is not retried. */
+export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
-/** Who acts where a rule does, as the audit log has it: its failures are told by the rule. */
-export const ruleUser = 'a rule'
+/** The audit log user for automation rules. Their failures are reported per rule instead. */
+export const RULE_USER = 'a rule'
 
-const deploys = new Set(['stack.deploy', 'stack.deployNewest', 'stack.restore', 'app.deploy', 'app.switch'])
+const DEPLOY_ACTIONS = new Set([
+  'stack.deploy',
+  'stack.deployNewest',
+  'stack.restore',
+  'app.deploy',
+  'app.switch',
+])
 
-/** @param entries the latest of each target, where that failed @param commits what is known of the apps' repositories */
-export function failuresOf(
+/**
+ * @param entries the most recent audit entry of each target, if it failed
+ * @param commits the last known state of the apps' repositories
+ */
+export function findFailures(
   entries: readonly AuditEntry[],
   apps: readonly App[],
   commits: readonly AppCommits[],
 ): Failure[] {
-  const waiting = apps.flatMap((app): Failure[] => {
+  const undeployed = apps.flatMap((app): Failure[] => {
     const known = commits.find((each) => each.app === app.name)
-    // Whoever deploys by hand sees why it fails.
+    // A user who deploys manually already sees the error.
     if (!app.autoDeploy || known === undefined || known.problem === null || newCommitOf(app, known) === null)
       return []
     const text = `The new commit of ${app.name} is not deployed`
@@ -48,7 +58,7 @@ export function failuresOf(
   })
   const failed = entries.map((entry): Failure => {
     const { what, target, text, outcome, detail } = entry
-    const isDeploy = deploys.has(what)
+    const isDeploy = DEPLOY_ACTIONS.has(what)
     const isBackup = what.startsWith('backup.')
     return {
       about: `${isDeploy ? 'deploy' : 'operation'} ${target}`,
@@ -59,8 +69,8 @@ export function failuresOf(
         : `${target}: could not ${text}`,
       because: detail === '' ? null : detail,
       isBackup,
-      concerns: partsOfEntry(entry),
+      concerns: auditEntryResources(entry),
     }
   })
-  return [...new Map([...waiting, ...failed].map((each) => [each.about, each])).values()]
+  return [...new Map([...undeployed, ...failed].map((each) => [each.about, each])).values()]
 }

@@ -1,17 +1,22 @@
-// The service of an app: made anew, with another version, or with other settings. Pure.
+// Pure functions that build an app's service spec for a new app, a new version or changed settings.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { addressIn, loginKey, networkOfProxy } from '../../../shared/apps/appAddress.ts'
-import { imageLabels, recordIn, recordLabel, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppAddress, basicAuthKey, getProxyNetwork } from '../../../shared/apps/appAddress.ts'
+import {
+  imageLabelPrefix,
+  readAppRecord,
+  toAppRecordLabel,
+  type AppRecord,
+} from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
 import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { draftToSpec } from '../services/index.ts'
-import { attached, detached, withNetworks, type FoundNetworks } from './appNetworks.ts'
-import { withVolumes, type FoundVolumes } from './appVolumes.ts'
+import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
+import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { healthCheckOf, type HealthCheck } from './healthCheck.ts'
-import type { ImageMeans } from './imageMeans.ts'
+import type { ImageCapabilities } from './imageCapabilities.ts'
 import {
   noAddress,
   portKey,
@@ -20,65 +25,68 @@ import {
   type Proxy,
   type Route,
 } from '../../core/proxy/proxy.ts'
-import { shippedName } from './shipImage.ts'
+import { localImageName } from './distributeImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 
-/** On nodes that have this version's image; its tasks start on no other. One label a version: changing one would end tasks. */
-export const versionLabels = (app: string, commit: string): string => `${imageLabels}${app}.${commit}`
-const placedBy = (app: string, commit: string): string => `node.labels.${versionLabels(app, commit)}==1`
-export const isPlacement = (app: string, constraint: string): boolean =>
-  constraint.startsWith(`node.labels.${versionLabels(app, '')}`)
+/**
+ * The label on nodes that have this version's image. Tasks start only on those nodes. Each version has its own
+ * label, because changing the value of a shared label would stop running tasks.
+ */
+export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
+const versionConstraint = (app: string, commit: string): string =>
+  `node.labels.${versionLabelKey(app, commit)}==1`
+export const isVersionConstraint = (app: string, constraint: string): boolean =>
+  constraint.startsWith(`node.labels.${versionLabelKey(app, '')}`)
 
-function newestOf({ versions: [newest] }: AppRecord): AppVersion {
-  if (newest === undefined) throw new AppError('internal', 'An app without a version was to be deployed.')
+function getLatestVersion({ versions: [newest] }: AppRecord): AppVersion {
+  if (newest === undefined) throw new AppError('internal', 'Cannot deploy an app that has no version.')
   return newest
 }
 
-/** A secret of the swarm; its file in the container has its name. */
+/** A swarm secret, mounted in the container as a file of the same name. */
 export interface SecretReference {
   readonly id: string
   readonly name: string
 }
 
-/** What the action names, looked up in the swarm. */
-export interface Around {
-  /** Null where no domain is wanted. */
+/** The swarm resources that the action refers to. */
+export interface AppResources {
+  /** Null if the app has no domain. */
   readonly proxy: Proxy | null
-  /** It has yet to be set up. */
-  readonly isProxyComing?: boolean
-  /** Id or name, of the proxy; null where it is not known or not needed. */
+  /** Traefik still has to be set up. */
+  readonly needsProxySetup?: boolean
+  /** ID or name of Traefik's network. Null if unknown or not needed. */
   readonly network: string | null
-  /** Id of the one by which the proxy reached it so far; null where it did not. */
-  readonly formerNetwork?: string | null
-  /** Null: they stay as they are. */
+  /** ID of the network that Traefik used to reach the app before this change, or null. */
+  readonly previousNetwork?: string | null
+  /** Null leaves the secrets unchanged. */
   readonly secrets: readonly SecretReference[] | null
-  /** Null: they stay as they are. */
-  readonly volumes: FoundVolumes | null
-  /** Null: they stay as they are. */
-  readonly networks: FoundNetworks | null
-  /** How often the engines look whether a task is healthy. */
-  readonly pace: Partial<HealthCheck>
+  /** Null leaves the volumes unchanged. */
+  readonly volumes: ResolvedVolumes | null
+  /** Null leaves the networks unchanged. */
+  readonly networks: ResolvedNetworks | null
+  readonly healthTiming: Partial<HealthCheck>
 }
 
-/** What `app.deploy` and `app.settings` may both change; what is left out stays. */
+/** Settings shared by `app.deploy` and `app.settings`. Omitted fields stay unchanged. */
 export type Settings = Pick<ActionOf<'app.settings'>, 'app' | 'env' | 'address' | 'memoryLimit'> &
   Pick<DeployApp, 'domain'> & {
-    /** `user:hash` of a password that was typed; empty: none was. */
+    /** `user:hash` for a newly entered password, or empty if none was entered. */
     readonly login: string
-    /** Set before all else, so that its route takes them up. */
+    /** Applied first, so that the generated route takes them into account. */
     readonly labels?: Readonly<Record<string, string>>
   }
 
-/** The service of a new app, as `POST /services/create` takes it. */
-export function newSpec(
-  { replicas = 1, publishedPort, ...wish }: Settings & Pick<DeployApp, 'replicas' | 'publishedPort'>,
+/** Builds the `POST /services/create` body for a new app. */
+export function createAppSpec(
+  { replicas = 1, publishedPort, ...requested }: Settings & Pick<DeployApp, 'replicas' | 'publishedPort'>,
   record: AppRecord,
-  around: Around,
+  resources: AppResources,
 ): RawSpec {
-  const { image, commit } = newestOf(record)
+  const { image, commit } = getLatestVersion(record)
   const draft = serviceDraft.parse({
-    name: wish.app,
+    name: requested.app,
     image,
     mode: { kind: 'replicated', replicas },
     ports: publishedPort === undefined ? [] : [{ published: publishedPort, target: record.port }],
@@ -91,64 +99,69 @@ export function newSpec(
       maxFailureRatio: 0,
     },
   })
-  const bare = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
-  const first = { ...wish, env: wish.env ?? {}, domain: wish.domain ?? '' }
-  return withSettings(switched(bare, wish.app, { image, commit }), first, record, around)
+  const baseSpec = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
+  const first = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
+  return withSettings(withVersion(baseSpec, requested.app, { image, commit }), first, record, resources)
 }
 
-/** The service with the new version; what the action leaves out stays. */
-export function updated(
+/** Applies the new version. Settings that the action omits stay unchanged. */
+export function updateAppSpec(
   spec: RawSpec,
-  { replicas, ...wish }: Settings & Pick<DeployApp, 'replicas'>,
+  { replicas, ...requested }: Settings & Pick<DeployApp, 'replicas'>,
   record: AppRecord,
-  around: Around,
+  resources: AppResources,
 ): RawSpec {
-  const next = withSettings(switched(spec, wish.app, newestOf(record)), wish, record, around)
+  const next = withSettings(
+    withVersion(spec, requested.app, getLatestVersion(record)),
+    requested,
+    record,
+    resources,
+  )
   return replicas === undefined
     ? next
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
 }
 
-/** Errors: `input.invalid` at `address.password` where a user has none yet. */
+/** Throws `input.invalid` at `address.password` if the user has no password yet. */
 export function withSettings(
-  given: RawSpec,
-  { app, env, address, domain, memoryLimit, login: typed, labels }: Settings,
+  baseSpec: RawSpec,
+  { app, env, address, domain, memoryLimit, login: newLogin, labels }: Settings,
   record: AppRecord,
-  { proxy, network, formerNetwork, secrets, volumes, networks }: Around,
+  { proxy, network, previousNetwork, secrets, volumes, networks }: AppResources,
 ): RawSpec {
-  const spec = { ...given, Labels: { ...labelsOf(given), ...labels } }
+  const spec = { ...baseSpec, Labels: { ...labelsOf(baseSpec), ...labels } }
   const { port } = record
-  const former = recordIn(labelsOf(spec))?.port ?? port
-  let next: RawSpec = port === former ? spec : withPort(spec, app, former, port)
+  const previousPort = readAppRecord(labelsOf(spec))?.port ?? port
+  let next: RawSpec = port === previousPort ? spec : withPort(spec, app, previousPort, port)
   if (env !== undefined) next = withEnv(next, { PORT: String(port), ...env })
   if (secrets !== null) next = withSecrets(next, secrets)
   if (memoryLimit !== undefined) next = withMemoryLimit(next, memoryLimit)
   let pinnedTo = record.pinnedTo
   if (volumes !== null) {
-    next = withVolumes(next, volumes, pinnedTo, (constraint) => isPlacement(app, constraint))
+    next = withVolumes(next, volumes, pinnedTo, (constraint) => isVersionConstraint(app, constraint))
     ;({ pinnedTo } = volumes)
   }
-  const present = addressIn(app, labelsOf(spec))
-  const renewed = proxy === null ? undefined : (present ?? undefined)
+  const current = readAppAddress(app, labelsOf(spec))
+  const renewed = proxy === null ? undefined : (current ?? undefined)
   const wanted =
     address ??
-    (domain === undefined ? renewed : { ...noAddress, ...present, domains: domain === '' ? [] : [domain] })
+    (domain === undefined ? renewed : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
   if (wanted !== undefined) {
-    const kept = labelsOf(spec)[loginKey(app)] ?? ''
-    if (wanted.user !== '' && typed === '' && !kept.startsWith(`${wanted.user}:`))
+    const existing = labelsOf(spec)[basicAuthKey(app)] ?? ''
+    if (wanted.user !== '' && newLogin === '' && !existing.startsWith(`${wanted.user}:`))
       throw new AppError('input.invalid', `Enter a password for ${wanted.user}.`, {
         field: 'address.password',
       })
-    const login = wanted.user === '' ? '' : typed || kept
-    next = withAddress(next, { app, address: wanted, port, login, proxy, network, formerNetwork })
+    const login = wanted.user === '' ? '' : newLogin || existing
+    next = withAddress(next, { app, address: wanted, port, login, proxy, network, previousNetwork })
   }
-  if (networks !== null) next = withNetworks(next, networks, networkOfProxy(labelsOf(next)))
-  return withRecord(inOrder(next), { ...record, pinnedTo })
+  if (networks !== null) next = withNetworks(next, networks, getProxyNetwork(labelsOf(next)))
+  return withRecord(withValidUpdateOrder(next), { ...record, pinnedTo })
 }
 
 export const withRecord = (spec: RawSpec, record: AppRecord): RawSpec => ({
   ...spec,
-  Labels: { ...labelsOf(spec), ...recordLabel(record) },
+  Labels: { ...labelsOf(spec), ...toAppRecordLabel(record) },
 })
 
 export const withEnv = (spec: RawSpec, env: Readonly<Record<string, string>>): RawSpec =>
@@ -162,19 +175,19 @@ export const variablesOf = (spec: RawSpec): Record<string, string> =>
     }),
   )
 
-const kept = z.array(z.looseObject({ SecretID: z.string(), SecretName: z.string() })).nullish()
+const existing = z.array(z.looseObject({ SecretID: z.string(), SecretName: z.string() })).nullish()
 export const secretsOf = (spec: RawSpec): SecretReference[] =>
-  (kept.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []).map(
+  (existing.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []).map(
     ({ SecretID: id, SecretName: name }) => ({ id, name }),
   )
 
-/** Those that it has already keep their place in the container. */
+/** Secrets that are already mounted keep their path in the container. */
 export function withSecrets(spec: RawSpec, secrets: readonly SecretReference[]): RawSpec {
-  const present = kept.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []
+  const current = existing.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []
   return withContainer(spec, {
     Secrets: secrets.map(
       ({ id, name }) =>
-        present.find(({ SecretID }) => SecretID === id) ?? {
+        current.find(({ SecretID }) => SecretID === id) ?? {
           File: { Name: name, UID: '0', GID: '0', Mode: 0o444 },
           SecretID: id,
           SecretName: name,
@@ -183,13 +196,13 @@ export function withSecrets(spec: RawSpec, secrets: readonly SecretReference[]):
   })
 }
 
-const resources = z
+const resourcesSchema = z
   .looseObject({ Limits: z.looseObject({}).nullish() })
   .nullish()
   .transform((found) => found ?? {})
-/** @param bytes 0: none */
+/** @param bytes 0 removes the limit */
 function withMemoryLimit(spec: RawSpec, bytes: number): RawSpec {
-  const { Limits, ...others } = resources.parse(spec.TaskTemplate['Resources'])
+  const { Limits, ...others } = resourcesSchema.parse(spec.TaskTemplate['Resources'])
   const { MemoryBytes: _, ...limits } = { MemoryBytes: 0, ...Limits }
   return {
     ...spec,
@@ -208,22 +221,31 @@ const health = z
 export const hasHealthCheck = (spec: RawSpec): boolean =>
   health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
 
-/** Without a wish, what the image allows. Errors: `input.invalid` at `healthCheck` where the image cannot do it. */
+/**
+ * If no check is configured, picks one that the image supports.
+ * Throws `input.invalid` at `healthCheck` if the image cannot run the configured check.
+ */
 export function withHealthCheck(
   spec: RawSpec,
-  { healthCheck: wish, port }: Pick<AppRecord, 'healthCheck' | 'port'>,
-  { hasShell, hasCheck }: ImageMeans,
-  pace: Partial<HealthCheck>,
+  { healthCheck: requested, port }: Pick<AppRecord, 'healthCheck' | 'port'>,
+  { hasShell, hasCheck }: ImageCapabilities,
+  healthTiming: Partial<HealthCheck>,
 ): RawSpec {
-  if (wish && !hasShell)
-    throw new AppError('input.invalid', 'The image has no shell that could check its health.', {
+  if (requested && !hasShell)
+    throw new AppError('input.invalid', 'The image has no shell to run the health check.', {
       field: 'healthCheck',
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
-  const present = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
-  const found = healthCheckOf(wish, port, pace, present, addressIn(spec.Name, labelsOf(spec))?.domains[0])
-  const isFit = wish !== undefined || found === present || (hasShell && !hasCheck)
-  return withContainer(spec, { Healthcheck: isFit ? (found ?? undefined) : undefined })
+  const current = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
+  const found = healthCheckOf(
+    requested,
+    port,
+    healthTiming,
+    current,
+    readAppAddress(spec.Name, labelsOf(spec))?.domains[0],
+  )
+  const isUsable = requested !== undefined || found === current || (hasShell && !hasCheck)
+  return withContainer(spec, { Healthcheck: isUsable ? (found ?? undefined) : undefined })
 }
 
 export const withContainer = (spec: RawSpec, part: Readonly<Record<string, unknown>>): RawSpec => ({
@@ -231,7 +253,7 @@ export const withContainer = (spec: RawSpec, part: Readonly<Record<string, unkno
   TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...part } },
 })
 
-/** Everything that leads to the app's port leads to the new one. */
+/** Updates every reference to the container port: `PORT`, the Traefik label and the published ports. */
 export function withPort(spec: RawSpec, app: string, from: number, to: number): RawSpec {
   const endpoint = endpointSpec.parse(spec['EndpointSpec'])
   const key = portKey(app)
@@ -258,15 +280,15 @@ const published = z.looseObject({
 })
 
 /**
- * Its spec with the ports that the engine chose: it would choose others as soon as one leads elsewhere in the container, and
- * the app's address would change.
+ * Writes the published ports that Docker assigned into the spec. Otherwise Docker would assign new ones when a
+ * target port changes, and the app's address would change.
  */
-export function withPublished({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
-  const { Ports: chosen } = published.catch({}).parse(endpoint)
-  const { Ports: asked, ...rest } = endpointSpec.parse(spec['EndpointSpec'])
-  if (!chosen || !asked) return spec
-  const Ports = asked.map((port) => ({
-    ...chosen.find(
+export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
+  const { Ports: assigned } = published.catch({}).parse(endpoint)
+  const { Ports: requested, ...rest } = endpointSpec.parse(spec['EndpointSpec'])
+  if (!assigned || !requested) return spec
+  const Ports = requested.map((port) => ({
+    ...assigned.find(
       ({ TargetPort, Protocol }) => TargetPort === port.TargetPort && Protocol === port['Protocol'],
     ),
     ...port,
@@ -274,17 +296,17 @@ export function withPublished({ Spec: spec, Endpoint: endpoint }: RawService): R
   return { ...spec, EndpointSpec: { ...rest, Ports } }
 }
 
-interface Addressed extends Route, Pick<Around, 'proxy' | 'network' | 'formerNetwork'> {
+interface AddressOptions extends Route, Pick<AppResources, 'proxy' | 'network' | 'previousNetwork'> {
   readonly app: string
 }
 
 /**
- * Leads requests to it by its domains; without any, every node answers for it on a published port. Labels for Traefik that somebody
- * else wrote stay.
+ * Routes the app's domains to it. An app without a domain gets a published port on every node instead.
+ * Custom Traefik labels are preserved.
  */
 export function withAddress(
   spec: RawSpec,
-  { app, proxy, network, formerNetwork, ...route }: Addressed,
+  { app, proxy, network, previousNetwork, ...route }: AddressOptions,
 ): RawSpec {
   const { labels, others } = withoutRoute(app, labelsOf(spec))
   const isRouted = proxy !== null && route.address.domains.length > 0
@@ -296,12 +318,12 @@ export function withAddress(
     EndpointSpec: needsPort ? { ...endpoint, Ports: [port] } : spec['EndpointSpec'],
     Labels: { ...labels, ...(isRouted ? routeLabels(app, route, proxy, others) : {}) },
   }
-  if (isRouted) return network === null ? next : attached(next, network)
-  return formerNetwork ? detached(next, formerNetwork) : next
+  if (isRouted) return network === null ? next : attachNetwork(next, network)
+  return previousNetwork ? detachNetwork(next, previousNetwork) : next
 }
 
-/** The answer of `POST /services/create`. */
-export const created = z.looseObject({ ID: z.string() })
+/** The response to `POST /services/create`. */
+export const createResponse = z.looseObject({ ID: z.string() })
 
 const endpointSpec = z
   .looseObject({ Ports: z.array(z.looseObject({ TargetPort: z.number().nullish() })).nullish() })
@@ -311,7 +333,7 @@ const endpointSpec = z
 export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])
 
-/** A port of a node is free for a new task only once the old one has stopped. */
+/** A host-mode port rules out start-first: the new task cannot bind it until the old task has stopped. */
 export const startsFirst = (spec: RawSpec): boolean =>
   updateOrder.parse(spec['UpdateConfig']).Order === 'start-first' &&
   !(endpointSpec.parse(spec['EndpointSpec']).Ports ?? []).some((port) => port['PublishMode'] === 'host')
@@ -321,36 +343,35 @@ const updateOrder = z
   .nullish()
   .transform((found) => found ?? {})
 
-/** With the order of its updates as its ports allow. */
-export const inOrder = (spec: RawSpec): RawSpec => {
+/** Falls back to stop-first if the published ports rule out start-first. */
+export const withValidUpdateOrder = (spec: RawSpec): RawSpec => {
   const config = updateOrder.parse(spec['UpdateConfig'])
   return config.Order !== 'start-first' || startsFirst(spec)
     ? spec
     : { ...spec, UpdateConfig: { ...config, Order: 'stop-first' } }
 }
 
-/** How a change replaces its tasks, for who is asked before. */
-export const replacing = (spec: RawSpec): string =>
+export const describeUpdateOrder = (spec: RawSpec): string =>
   startsFirst(spec)
     ? 'New tasks start before the old ones stop.'
-    : 'Old tasks stop before the new ones start: it does not answer for a moment.'
+    : 'Old tasks stop before the new ones start, so the app is briefly unavailable.'
 
-/** The same service with another version, on the nodes that have it. */
-export function switched(
+/** Sets the version's image and restricts placement to the nodes that have it. */
+export function withVersion(
   spec: RawSpec,
   app: string,
   { image, commit }: Pick<AppVersion, 'image' | 'commit'>,
 ): RawSpec {
   const { TaskTemplate: template } = spec
-  const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(app, each))
-  // What is in a registry can start anywhere.
-  const own = image.startsWith(shippedName(app)) ? [placedBy(app, commit)] : []
+  const others = (template.Placement?.Constraints ?? []).filter((each) => !isVersionConstraint(app, each))
+  // An image in a registry can be pulled by any node.
+  const versionConstraints = image.startsWith(localImageName(app)) ? [versionConstraint(app, commit)] : []
   return {
-    ...inOrder(spec),
+    ...withValidUpdateOrder(spec),
     TaskTemplate: {
       ...template,
       ContainerSpec: { ...template.ContainerSpec, Image: image },
-      Placement: { ...template.Placement, Constraints: [...others, ...own] },
+      Placement: { ...template.Placement, Constraints: [...others, ...versionConstraints] },
     },
   }
 }

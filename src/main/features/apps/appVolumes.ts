@@ -1,4 +1,4 @@
-// The volumes of an app: what they are made of, and where the app has to run because of them.
+// Resolves an app's volumes and the node that they pin it to.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -7,17 +7,17 @@ import { consequence } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { mountAt, mountedSpec, mountsOf, mountWish, type VolumeWish } from '../storage/index.ts'
+import { mountAt, mountedSpec, mountsOf, resolveVolume, type VolumeSpec } from '../storage/index.ts'
 
-export interface FoundVolumes {
-  readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeWish }>
-  /** Host name of the node that the app has to stay on; empty: all its volumes are on shares, or it has none. */
+export interface ResolvedVolumes {
+  readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeSpec }>
+  /** Hostname of the node that the app must stay on. Empty if it has no local volumes. */
   readonly pinnedTo: string
 }
 
 /**
- * A volume that exists, or that another service mounts, is used as it is. @param otherwise host name of the node for new volumes
- * Errors: a password that is not kept.
+ * Reuses a volume unchanged if it exists or another service mounts it. Throws if a required password is not saved.
+ * @param fallbackHostname the node for new volumes
  */
 export async function findVolumes(
   engine: Engine,
@@ -27,9 +27,9 @@ export async function findVolumes(
     volumes,
   }: { readonly app: string; readonly volumes: NonNullable<ActionOf<'app.deploy'>['volumes']> },
   tools: ActionTools,
-  otherwise: string,
+  fallbackHostname: string,
   signal: AbortSignal,
-): Promise<FoundVolumes> {
+): Promise<ResolvedVolumes> {
   const found = await Promise.all(
     volumes.map(async ({ name, path }) => {
       const mount = {
@@ -43,9 +43,9 @@ export async function findVolumes(
         options: {},
         labels: {},
       } as const
-      const { wish, scene } = await mountWish(engine, state, mount, tools, signal)
-      const isShared = !onNode.has(volumeKind(wish.driver, wish.options))
-      return { path, volume: wish, places: isShared ? null : scene.held.map(({ node }) => node) }
+      const { volumeSpec: volume, usage: context } = await resolveVolume(engine, state, mount, tools, signal)
+      const isShared = !LOCAL_VOLUME_KINDS.has(volumeKind(volume.driver, volume.options))
+      return { path, volume, places: isShared ? null : context.instances.map(({ node }) => node) }
     }),
   )
   const local = found.flatMap(({ places }) => (places === null ? [] : [places]))
@@ -53,35 +53,36 @@ export async function findVolumes(
   const running = [...state.tasks.values()].find(
     ({ serviceId, phase }) => serviceId === service?.id && phase === 'running',
   )
-  const now = state.nodes.get(running?.nodeId ?? '')?.hostname ?? otherwise
-  const holding = local.flat().map(({ hostname }) => hostname)
-  const place = holding.includes(now) ? now : (holding[0] ?? now)
+  const currentHost = state.nodes.get(running?.nodeId ?? '')?.hostname ?? fallbackHostname
+  const hostsWithData = local.flat().map(({ hostname }) => hostname)
+  const targetHost = hostsWithData.includes(currentHost) ? currentHost : (hostsWithData[0] ?? currentHost)
   return {
     wanted: found.map(({ path, volume }) => ({ path, volume })),
-    pinnedTo: local.length === 0 ? '' : place,
+    pinnedTo: local.length === 0 ? '' : targetHost,
   }
 }
 
-export const staysThere = (app: string, hostname: string): Consequence =>
+export const pinnedWarning = (app: string, hostname: string): Consequence =>
   consequence(
     'warn',
-    `${app} runs on ${hostname} only, where its data is.`,
-    'Put its volumes on a share if it must be able to move.',
+    `${app} runs only on ${hostname}, where its data is stored.`,
+    'To let it move between nodes, put its volumes on a network share.',
   )
 
 /** Kinds of volumes whose data does not move with a task. */
-const onNode = new Set(['local', 'bind', 'tmpfs'])
-const staysOn = (hostname: string): string => `node.hostname==${hostname}`
+const LOCAL_VOLUME_KINDS = new Set(['local', 'bind', 'tmpfs'])
+const hostnameConstraint = (hostname: string): string => `node.hostname==${hostname}`
 
 /**
- * The service with these volumes and no others; what else it mounts stays. Somebody's own choice of nodes counts more than the
- * place of the data. @param pinned the node that it was kept on until now
+ * Replaces the service's volumes and keeps its other mounts. A user's node constraint takes precedence over
+ * pinning to the data.
+ * @param pinned hostname of the node that the service was pinned to before
  */
 export function withVolumes(
   spec: RawSpec,
-  { wanted, pinnedTo }: FoundVolumes,
+  { wanted, pinnedTo }: ResolvedVolumes,
   pinned: string,
-  isPlacement: (constraint: string) => boolean,
+  isVersionConstraint: (constraint: string) => boolean,
 ): RawSpec {
   const isVolume = ({ Type }: { readonly Type?: string | null | undefined }): boolean =>
     (Type ?? 'volume') === 'volume'
@@ -94,25 +95,28 @@ export function withVolumes(
     },
   })
   const kept = wanted.map(({ path, volume }) => {
-    const there = mountAt(spec, path)
-    return there !== undefined && isVolume(there) && there.Source === volume.name ? there : null
+    const existing = mountAt(spec, path)
+    return existing !== undefined && isVolume(existing) && existing.Source === volume.name ? existing : null
   })
   const next = wanted.reduce(
-    (made, { path, volume }, index) =>
-      kept[index] === null ? mountedSpec(made, { target: path, readOnly: false }, volume) : made,
+    (result, { path, volume }, index) =>
+      kept[index] === null ? mountedSpec(result, { target: path, readOnly: false }, volume) : result,
     withMounts([...others, ...kept.filter((mount) => mount !== null)]),
   )
   const constraints = (next.TaskTemplate.Placement?.Constraints ?? []).filter(
-    (each) => pinned === '' || each !== staysOn(pinned),
+    (each) => pinned === '' || each !== hostnameConstraint(pinned),
   )
-  const isPlaced = constraints.some((each) => !isPlacement(each) && /node\.(?:hostname|id|labels)/.test(each))
+  const hasNodeConstraint = constraints.some(
+    (each) => !isVersionConstraint(each) && /node\.(?:hostname|id|labels)/.test(each),
+  )
   return {
     ...next,
     TaskTemplate: {
       ...next.TaskTemplate,
       Placement: {
         ...next.TaskTemplate.Placement,
-        Constraints: pinnedTo === '' || isPlaced ? constraints : [...constraints, staysOn(pinnedTo)],
+        Constraints:
+          pinnedTo === '' || hasNodeConstraint ? constraints : [...constraints, hostnameConstraint(pinnedTo)],
       },
     },
   }

@@ -1,132 +1,155 @@
-// Makes the image of a commit: builds it on one node, and brings it to where the others can have it.
+// Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
 import { AppError } from '../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { buildFrom } from '../images/index.ts'
-import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
-import { versionLabels } from './appSpec.ts'
-import { refuseForgotten, secretsFor } from './buildSecrets.ts'
-import { imageMeans, type ImageMeans } from './imageMeans.ts'
-import { sentFor } from './lookAtSource.ts'
+import { buildDockerfile } from '../images/index.ts'
+import { streamOutput } from '../../core/actions/streamOutput.ts'
+import { versionLabelKey } from './appSpec.ts'
+import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
+import { detectImageCapabilities, type ImageCapabilities } from './imageCapabilities.ts'
+import { prepareBuildContext } from './inspectSource.ts'
 import type { DeployPlan } from './planDeploy.ts'
-import { checkRegistry, pushToRegistry, shippedInWords, shipOverLinks, type Shipped } from './shipImage.ts'
+import {
+  checkRegistry,
+  pushToRegistry,
+  describeDistribution,
+  distributeOverSsh,
+  type DistributionResult,
+} from './distributeImage.ts'
 import type { AppTools } from './tools.ts'
 
 export interface BuiltVersion {
-  /** By its digest. */
+  /** Referenced by digest. */
   readonly image: string
-  readonly means: ImageMeans
-  /** Null where nodes get it from a registry. */
-  readonly shipped: Shipped | null
+  readonly capabilities: ImageCapabilities
+  /** Null if the nodes pull the image from a registry. */
+  readonly shipped: DistributionResult | null
 }
 
-export interface BuildOfVersion {
+export interface VersionBuild {
   readonly steps: readonly Step[]
-  /** Once the steps are taken. */
+  /** Call only after the steps have run. */
   readonly built: () => BuiltVersion
 }
 
 /**
- * @param login X-Registry-Auth for its registry
- * Errors: `input.invalid` where the held files are gone or a build secret is missing, `ssh.forwardRefused` where no image can reach the nodes.
+ * Throws `input.invalid` if the cached build context has expired or a build secret is missing, and
+ * `ssh.forwardRefused` if the image cannot be copied to the nodes.
+ * @param registryAuth the X-Registry-Auth header for the image's registry
  */
 export async function buildVersion(
   {
     action,
-    known,
+    currentRecord,
     registry,
     builder: { node: builder },
-    others,
+    otherNodes,
     image: tag,
     target,
     env,
     buildArgs,
-    keptSecrets,
+    storedSecrets,
   }: DeployPlan,
-  login: string | null,
+  registryAuth: string | null,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<BuildOfVersion> {
+): Promise<VersionBuild> {
   const { app, dockerfile } = action
   const commit = action.commit.slice(0, 12)
-  const context = await sentFor(tools.context(action.context), dockerfile)
-  const { secrets, missing } = secretsFor({
+  const context = await prepareBuildContext(tools.context(action.context), dockerfile)
+  const { secrets, missing } = resolveBuildSecrets({
     dockerfile,
     given: action.buildSecrets,
-    kept: keptSecrets,
+    stored: storedSecrets,
   })
-  refuseForgotten(missing, known?.buildSecrets ?? [])
-  const unread = Object.keys(env).filter((name) => !(name in buildArgs))
+  assertSecretsSaved(missing, currentRecord?.buildSecrets ?? [])
+  const runtimeOnlyVariables = Object.keys(env).filter((name) => !(name in buildArgs))
   let image = ''
-  let means: ImageMeans = { hasShell: false, hasCheck: false }
-  let shipped: Shipped | null = null
-  const built = (): BuiltVersion => ({ image, means, shipped })
+  let capabilities: ImageCapabilities = { hasShell: false, hasCheck: false }
+  let shipped: DistributionResult | null = null
+  const built = (): BuiltVersion => ({ image, capabilities, shipped })
   const title = `Build ${app} on ${builder.hostname}`
   const done = { state: 'done', detail: `Built commit ${commit}` } as const
 
-  if (registry === swarmRegistry && login === null)
+  if (registry === swarmRegistry && registryAuth === null)
     throw new AppError(
       'registry.unreachable',
-      'The login of the swarm’s registry cannot be read from any node.',
+      'Could not read the swarm registry’s credentials from any node.',
       {
-        hint: `Check that ${relayService} runs, and that Swarmdeck is connected to the nodes.`,
+        hint: `Check that ${relayService} is running and that Swarmdeck is connected to the nodes.`,
       },
     )
-  const way = registry === '' ? await tools.nodeHost(builder.id, signal) : null
-  if (way !== null && way.listen === undefined)
+  const builderHost = registry === '' ? await tools.nodeHost(builder.id, signal) : null
+  if (builderHost !== null && builderHost.listen === undefined)
     throw new AppError(
       'ssh.forwardRefused',
-      `Images cannot be brought to the nodes by way of ${way.address}.`,
+      `Cannot copy images to the nodes through ${builderHost.address}.`,
       {
-        hint: 'Connect to this swarm over SSH, or name a registry: a demo swarm and TLS endpoints have no way back to Swarmdeck.',
+        hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
       },
     )
   const build: Step = {
     title,
-    async *take(_, ending) {
-      const on = await (await tools.nodeHost(builder.id, ending)).engine(ending)
-      if (registry !== '') await checkRegistry(on, tag, login, ending)
-      yield* whileSpeaking((say) => {
-        const own = { context, dockerfile: 'Dockerfile', target, args: buildArgs, image: tag, secrets }
-        const what = { ...own, node: builder.hostname }
-        return buildFrom(on, dockerfile, what, tools.logins, say, ending).catch((error: unknown) => {
-          throw withUnread(error, unread)
-        })
+    async *run(_, stopSignal) {
+      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
+      if (registry !== '') await checkRegistry(builderEngine, tag, registryAuth, stopSignal)
+      yield* streamOutput((log) => {
+        const baseOptions = {
+          context,
+          dockerfile: 'Dockerfile',
+          target,
+          args: buildArgs,
+          image: tag,
+          secrets,
+        }
+        const buildOptions = { ...baseOptions, node: builder.hostname }
+        return buildDockerfile(builderEngine, dockerfile, buildOptions, tools.logins, log, stopSignal).catch(
+          (error: unknown) => {
+            throw withMissingArgHint(error, runtimeOnlyVariables)
+          },
+        )
       })
-      means = await imageMeans(on, tag, ending)
+      capabilities = await detectImageCapabilities(builderEngine, tag, stopSignal)
       return done
     },
   }
   const push: Step = {
-    title: `Push it to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
-    async *take(_, ending) {
-      const on = await (await tools.nodeHost(builder.id, ending)).engine(ending)
-      image = yield* pushToRegistry(on, tag, login, ending)
+    title: `Push the image to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
+    async *run(_, stopSignal) {
+      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
+      image = yield* pushToRegistry(builderEngine, tag, registryAuth, stopSignal)
       return { state: 'done', detail: `Pushed as ${image.split('@')[1] ?? image}` }
     },
   }
   const ship: Step = {
     title:
-      others.length === 0 ? 'Name the image by its digest' : `Bring the image to ${others.length + 1} nodes`,
-    async *take(around, ending) {
-      const shipment = { image: tag, builder, nodes: others, label: versionLabels(app, commit) }
-      shipped = yield* shipOverLinks(shipment, tools, (each) => around.engine(each), ending)
+      otherNodes.length === 0
+        ? 'Pin the image by digest'
+        : `Copy the image to ${otherNodes.length + 1} nodes`,
+    async *run(stepTools, stopSignal) {
+      const shipment = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
+      shipped = yield* distributeOverSsh(shipment, tools, (each) => stepTools.engine(each), stopSignal)
       ;({ image } = shipped)
-      return { state: 'done', detail: shippedInWords(shipped) }
+      return { state: 'done', detail: describeDistribution(shipped) }
     },
   }
   return { steps: [build, registry === '' ? ship : push], built }
 }
 
-/** A build that fails for want of a variable that only the running app has. @param names of those that it was not given */
-export function withUnread(error: unknown, names: readonly string[]): unknown {
+/**
+ * Adds a hint if a build error mentions a variable that is only set at runtime.
+ * @param names the variables that were not passed to the build
+ */
+export function withMissingArgHint(error: unknown, names: readonly string[]): unknown {
   if (!(error instanceof AppError) || error.code !== 'build.failed') return error
-  const said = `${error.message} ${error.hint}`
-  const name = names.find((each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(said))
+  const errorText = `${error.message} ${error.hint}`
+  const name = names.find(
+    (each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(errorText),
+  )
   return name === undefined
     ? error
     : AppError.fromData({
         ...error.toData(),
-        hint: `The build is not given ${name}. If it needs it, add “ARG ${name}” to the Dockerfile, above that step. ${error.hint}`,
+        hint: `${name} is not passed to the build. If the build needs it, add “ARG ${name}” to the Dockerfile above the failing step. ${error.hint}`,
       })
 }

@@ -1,13 +1,13 @@
-// Changes an app without a new version: how it is deployed, its variables and secrets, and where it answers.
+// Changes an app's deploy options, variables, secrets or address without building a new version.
 import { hash } from 'bcryptjs'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { markIn } from '../../../shared/apps/appPreviews.ts'
-import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
-import { isForPages } from '../../../shared/apps/dockerfileParts.ts'
+import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { isClientVariable } from '../../../shared/apps/parseDockerfile.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -15,96 +15,107 @@ import { changeService } from '../services/index.ts'
 import {
   hasHealthCheck,
   labelsOf,
-  replacing,
+  describeUpdateOrder,
   variablesOf,
   withHealthCheck,
-  withPublished,
+  withAssignedPorts,
   withSettings,
 } from './appSpec.ts'
-import { moving } from './appNetworks.ts'
-import { staysThere } from './appVolumes.ts'
-import { besideIn, twoRun } from './beside.ts'
-import { withoutWeight } from './besideSpec.ts'
+import { describeNetworkChanges } from './appNetworks.ts'
+import { pinnedWarning } from './appVolumes.ts'
+import { hasCanary, canaryConflictError } from './canary.ts'
+import { withoutWeight } from './canarySpec.ts'
 import { chooseBuilder } from './chooseBuilder.ts'
-import { loginOf, lookAround } from './lookAround.ts'
-import { askingAgain } from './tendCertificates.ts'
+import { toHtpasswdEntry, resolveAppResources } from './resolveAppResources.ts'
+import { certificateRetryLabel } from './certificateWatch.ts'
 import type { AppTools } from './tools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 
 function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
-  const record = recordIn(labelsOf(spec))
+  const record = readAppRecord(labelsOf(spec))
   if (record === null) throw new AppError('engine.notFound', `There is no app ${app}.`)
   return record
 }
 
-const changedRecord = (record: AppRecord, wish: ChangeApp): AppRecord => ({
+const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   ...record,
-  autoDeploy: wish.autoDeploy ?? record.autoDeploy,
-  // Turned on again, it begins with the newest commit.
-  skipped: wish.autoDeploy === true ? undefined : record.skipped,
-  before: wish.before ?? record.before,
-  blueGreen: wish.blueGreen ?? record.blueGreen,
-  port: wish.port ?? record.port,
-  buildOn: wish.buildOn ?? record.buildOn,
-  target: wish.target ?? record.target,
-  registry: wish.registry ?? record.registry,
-  healthCheck: wish.healthCheck ?? record.healthCheck,
-  buildSecrets: wish.buildSecrets === undefined ? record.buildSecrets : Object.keys(wish.buildSecrets),
+  autoDeploy: action.autoDeploy ?? record.autoDeploy,
+  // Turning auto-deploy back on also deploys a previously skipped commit.
+  skipped: action.autoDeploy === true ? undefined : record.skipped,
+  before: action.before ?? record.before,
+  blueGreen: action.blueGreen ?? record.blueGreen,
+  port: action.port ?? record.port,
+  buildOn: action.buildOn ?? record.buildOn,
+  target: action.target ?? record.target,
+  registry: action.registry ?? record.registry,
+  healthCheck: action.healthCheck ?? record.healthCheck,
+  buildSecrets: action.buildSecrets === undefined ? record.buildSecrets : Object.keys(action.buildSecrets),
 })
 
-/** The variables that change and that its last build read: what is served has the old values until the next one. */
-function unbuiltBy({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord, spec: RawSpec): string[] {
+/** Changed variables that the last build used. The app serves the old values until it is rebuilt. */
+function findStaleBuildVariables(
+  { env }: ChangeApp,
+  { type, buildVariables = [] }: AppRecord,
+  spec: RawSpec,
+): string[] {
   if (env === undefined) return []
   const before = variablesOf(spec)
   return [...new Set([...Object.keys(before), ...Object.keys(env)])].filter(
     (name) =>
       before[name] !== env[name] &&
-      (buildVariables.includes(name) || (type === 'nodejs' && isForPages(name))),
+      (buildVariables.includes(name) || (type === 'nodejs' && isClientVariable(name))),
   )
 }
 
-/** How the service changes, and where it has to run because of its volumes. Errors: `engine.notFound`, `input.invalid` at the field. */
-export async function changeOf(
+/** Throws `engine.notFound`, or `input.invalid` with the offending field. */
+export async function planSettingsChange(
   engine: Engine,
-  wish: ChangeApp,
+  action: ChangeApp,
   tools: ActionTools,
-  hashOf: (password: string) => Promise<string>,
+  hashPassword: (password: string) => Promise<string>,
   signal: AbortSignal,
 ): Promise<{ readonly apply: (spec: RawSpec) => RawSpec; readonly pinnedTo: string }> {
-  const { app } = wish
-  const state = await tools.picture(signal)
-  const hasTwo = besideIn(state, app)
-  if (hasTwo && holdsForOne.some((field) => wish[field] !== undefined)) throw twoRun(app)
-  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, figures: tools.figures() }
-  const roomy = wish.volumes?.length ? chooseBuilder(state.nodes.values(), choice).node.hostname : ''
-  const around = await lookAround(engine, state, wish, tools, roomy, signal)
-  const login = await loginOf(wish.address, hashOf)
+  const { app } = action
+  const state = await tools.clusterState(signal)
+  const isCanaryRunning = hasCanary(state, app)
+  if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined))
+    throw canaryConflictError(app)
+  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, metrics: tools.nodeMetrics() }
+  const fallbackHostname = action.volumes?.length
+    ? chooseBuilder(state.nodes.values(), choice).node.hostname
+    : ''
+  const resources = await resolveAppResources(engine, state, action, tools, fallbackHostname, signal)
+  const login = await toHtpasswdEntry(action.address, hashPassword)
   const apply = (spec: RawSpec): RawSpec => {
-    const known = recordOf(wish, spec)
-    if (wish.autoDeploy === true && markIn(labelsOf(spec))?.isFork === true)
-      throw new AppError('input.invalid', 'Commits from a fork are never built by themselves.', {
+    const currentRecord = recordOf(action, spec)
+    if (action.autoDeploy === true && readPreviewMark(labelsOf(spec))?.isFork === true)
+      throw new AppError('input.invalid', 'Commits from a fork cannot be deployed automatically.', {
         field: 'autoDeploy',
-        hint: 'Read each change, then deploy it by hand.',
+        hint: 'Review each change, then deploy it manually.',
       })
-    const unbuilt = [...new Set([...(known.unbuilt ?? []), ...unbuiltBy(wish, known, spec)])]
-    const record = { ...changedRecord(known, wish), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
-    const next = withSettings(spec, { ...wish, login }, record, around)
-    const isChecked = wish.healthCheck !== undefined || wish.port !== undefined
-    // Whether the image allows one of ours was found out when it was built.
-    const means = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
-    const checked = isChecked ? withHealthCheck(next, record, means, around.pace) : next
+    const unbuilt = [
+      ...new Set([...(currentRecord.unbuilt ?? []), ...findStaleBuildVariables(action, currentRecord, spec)]),
+    ]
+    const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
+    const next = withSettings(spec, { ...action, login }, record, resources)
+    const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
+    // The build already determined whether the image supports a generated health check.
+    const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
+    const checked = affectsHealthCheck
+      ? withHealthCheck(next, record, capabilities, resources.healthTiming)
+      : next
     const labels = labelsOf(checked)
-    const asking = wish.asksCertificates
-      ? { ...checked, Labels: { ...labels, ...askingAgain(app, labels) } }
+    const withCertificateRetry = action.asksCertificates
+      ? { ...checked, Labels: { ...labels, ...certificateRetryLabel(app, labels) } }
       : checked
-    return hasTwo ? checked : withoutWeight(asking, app)
+    return isCanaryRunning ? checked : withoutWeight(withCertificateRetry, app)
   }
-  return { apply, pinnedTo: around.volumes?.pinnedTo ?? '' }
+  return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '' }
 }
 
-/** Both versions would need them. */
-const holdsForOne = [
+/** Locked while a canary is running, because the change would have to apply to both versions. */
+const LOCKED_DURING_CANARY = [
   'address',
   'env',
   'secrets',
@@ -115,41 +126,41 @@ const holdsForOne = [
   'port',
 ] as const
 
-/** Whether its tasks are replaced: all that they are made of is in the TaskTemplate. */
+/** Docker replaces tasks only if the TaskTemplate changes. */
 const replacesTasks = (before: RawSpec, after: RawSpec): boolean =>
   JSON.stringify(before.TaskTemplate) !== JSON.stringify(after.TaskTemplate)
 
-/** Errors: as `changeApp`. */
+/** Throws the same errors as `changeApp`. */
 export async function previewChange(
   engine: Engine,
-  wish: ChangeApp,
+  action: ChangeApp,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { Spec: spec } = await readService(engine, wish.app, signal)
-  // What it would be hashed to changes nothing of what is told.
-  const { apply, pinnedTo } = await changeOf(engine, wish, tools, async () => '…', signal)
+  const { Spec: spec } = await readService(engine, action.app, signal)
+  // The password hash does not affect the preview, so skip computing it.
+  const { apply, pinnedTo } = await planSettingsChange(engine, action, tools, async () => '…', signal)
   const after = apply(spec)
-  const { networks } = await tools.picture(signal)
-  const unbuilt = unbuiltBy(wish, recordOf(wish, spec), spec)
+  const { networks } = await tools.clusterState(signal)
+  const unbuilt = findStaleBuildVariables(action, recordOf(action, spec), spec)
   return {
-    title: `Change settings of ${wish.app}?`,
+    title: `Change settings of ${action.app}?`,
     intro: '',
     consequences: [
       replacesTasks(spec, after)
-        ? consequence('busy', replacing(after), 'If they fail, the engine rolls back.')
+        ? consequence('busy', describeUpdateOrder(after), 'If they fail, Docker rolls back.')
         : consequence('ok', 'No task restarts.'),
       ...(unbuilt.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${listed(unbuilt)} ${unbuilt.length === 1 ? 'needs' : 'need'} a new build.`,
-              'The build reads it: until the next one, the app serves what was built before.',
+              `${formatList(unbuilt)} ${unbuilt.length === 1 ? 'needs' : 'need'} a new build.`,
+              'The app keeps the values from its last build until it is rebuilt.',
             ),
           ]),
-      ...moving(wish.app, spec, after, networks.values()),
-      ...(pinnedTo === '' ? [] : [staysThere(wish.app, pinnedTo)]),
+      ...describeNetworkChanges(action.app, spec, after, networks.values()),
+      ...(pinnedTo === '' ? [] : [pinnedWarning(action.app, pinnedTo)]),
     ],
     confirm: 'Change settings',
     destructive: false,
@@ -158,27 +169,27 @@ export async function previewChange(
   }
 }
 
-/** Errors: `engine.notFound` where there is no such app, `input.invalid` at the field. */
+/** Throws `engine.notFound` if the app does not exist, or `input.invalid` with the offending field. */
 export async function changeApp(
   engine: Engine,
-  wish: ChangeApp,
+  action: ChangeApp,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const { apply } = await changeOf(engine, wish, tools, (password) => hash(password, 10), signal)
-  if (wish.buildSecrets !== undefined) await tools.buildSecrets.keep(wish.app, wish.buildSecrets)
+): Promise<AcceptedAction> {
+  const { apply } = await planSettingsChange(engine, action, tools, (password) => hash(password, 10), signal)
+  if (action.buildSecrets !== undefined) await tools.buildSecrets.save(action.app, action.buildSecrets)
   const change = {
     apply: (service: RawService): RawSpec =>
-      apply(wish.port === undefined ? service.Spec : withPublished(service)),
+      apply(action.port === undefined ? service.Spec : withAssignedPorts(service)),
   }
-  const { before, warnings } = await changeService(engine, wish.app, change, signal)
+  const { before, warnings } = await changeService(engine, action.app, change, signal)
   return {
-    target: { kind: 'service', id: before.ID, name: wish.app },
+    target: { kind: 'service', id: before.ID, name: action.app },
     follow: replacesTasks(before.Spec, apply(before.Spec))
       ? { kind: 'serviceConverges', serviceId: before.ID, rollback: false }
       : { kind: 'nothing', detail: 'No task restarts' },
     warnings,
-    undo: { kind: 'service.rollback', service: wish.app },
-    action: wish,
+    undo: { kind: 'service.rollback', service: action.app },
+    action,
   }
 }

@@ -1,25 +1,25 @@
-// Follows the service of a new version until it runs, and says why it does not: by its port, else by its last output.
+// Waits for a new version to start. If it fails, explains why from its listening ports or its last log lines.
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { followService } from '../../core/actions/followService.ts'
-import type { Follower } from '../../core/actions/sighting.ts'
-import { watch, type Glimpse } from '../../core/actions/steps.ts'
+import type { Follower } from '../../core/actions/follower.ts'
+import { watch, type StepProgress } from '../../core/actions/steps.ts'
 import { isPath } from './healthCheck.ts'
-import { lastWords } from './linesOf.ts'
-import { portFinding, watchPort, type PortFinding } from './watchPort.ts'
+import { readFailedTaskLog } from './logTail.ts'
+import { diagnosePort, watchPort, type PortFinding } from './watchPort.ts'
 
 export interface NewVersion {
   readonly service: { readonly id: string; readonly name: string }
   readonly image: string
   readonly check: Pick<AppRecord, 'port' | 'healthCheck'>
-  /** Nothing ran there before: else the engine rolls back by itself, and the version is followed until it has. */
+  /** The service was just created. For an existing service, a failure is followed until Docker has rolled back. */
   readonly isNew: boolean
 }
 
-/** `finding`: what is wrong with its port. */
-export type Start =
+/** `finding` describes a problem with the app's port. */
+export type StartResult =
   | { readonly state: 'runs'; readonly finding: PortFinding | null }
   | { readonly state: 'failed'; readonly finding: PortFinding | null; readonly error: AppError }
   | { readonly state: 'superseded'; readonly detail: string }
@@ -27,63 +27,67 @@ export type Start =
 
 export async function* followVersion(
   { service, image, check, isNew }: NewVersion,
-  around: StepTools,
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
-  ending: AbortSignal,
-): AsyncGenerator<Glimpse, Start> {
-  // An app that takes no requests says so by having no check.
+  stopSignal: AbortSignal,
+): AsyncGenerator<StepProgress, StartResult> {
+  // An empty health check marks an app that serves no requests.
   const port = check.healthCheck === '' ? null : check.port
-  const ports = watchPort({ id: service.id, image, port }, around, tools)
+  const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
   const follower = followService(service.id, false)
-  const look: Follower['look'] = async (...around) => {
-    const seen = await follower.look(...around)
-    const { done, total } = seen.progress ?? { done: 0, total: 0 }
-    if (seen.state !== 'running' || done === total || !ports.failsCheck) return seen
-    const finding = port === null ? null : portFinding(ports.found, port)
-    return { ...seen, detail: `${seen.detail}. ${finding?.text ?? checkedSoFar(check)}` }
+  const poll: Follower['poll'] = async (...stepTools) => {
+    const status = await follower.poll(...stepTools)
+    const { done, total } = status.progress ?? { done: 0, total: 0 }
+    if (status.state !== 'running' || done === total || !ports.failsCheck) return status
+    const finding = port === null ? null : diagnosePort(ports.listeners, port)
+    return { ...status, detail: `${status.detail}. ${finding?.text ?? describePendingCheck(check)}` }
   }
   try {
-    const until = isNew ? AbortSignal.any([ending, ports.isElsewhere]) : ending
-    const ended = yield* watch(around, until, { ...follower, look })
-    if (ending.aborted) return { state: 'stopped' }
-    if (ended?.state === 'superseded') return { state: 'superseded', detail: ended.detail }
-    if (ended?.state === 'converged') await ports.settled(ending)
-    const finding = port === null ? null : portFinding(ports.found, port)
-    if (ended?.state === 'converged') return { state: 'runs', finding }
+    const watchSignal = isNew ? AbortSignal.any([stopSignal, ports.wrongPortSignal]) : stopSignal
+    const outcome = yield* watch(stepTools, watchSignal, { ...follower, poll })
+    if (stopSignal.aborted) return { state: 'stopped' }
+    if (outcome?.state === 'superseded') return { state: 'superseded', detail: outcome.detail }
+    if (outcome?.state === 'converged') await ports.settled(stopSignal)
+    const finding = port === null ? null : diagnosePort(ports.listeners, port)
+    if (outcome?.state === 'converged') return { state: 'runs', finding }
     if (finding !== null) {
       const error = new AppError('engine.failed', `${finding.text}.`, { hint: portHint(finding) })
       return { state: 'failed', finding, error }
     }
-    const why = ended?.detail ?? 'it does not start'
-    const said = await lastWords(await around.engine(ending), service.id, ending)
-    yield { detail: why, log: said }
-    const output = said.length === 0 ? '' : `Its last output: ${said.join(' ⏎ ').slice(-600)}`
-    const error = /unhealthy container/.test(why)
-      ? new AppError('engine.failed', `${service.name} fails its health check: ${checked(check)}.`, {
-          hint: `Correct the app, or the health check in its settings. ${output}`.trimEnd(),
-        })
-      : new AppError('engine.failed', `${service.name}: ${why}.`, output === '' ? {} : { hint: output })
+    const reason = outcome?.detail ?? 'failed to start'
+    const lastLines = await readFailedTaskLog(await stepTools.engine(stopSignal), service.id, stopSignal)
+    yield { detail: reason, log: lastLines }
+    const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
+    const error = /unhealthy container/.test(reason)
+      ? new AppError(
+          'engine.failed',
+          `${service.name} fails its health check: ${describeFailedCheck(check)}.`,
+          {
+            hint: `Fix the app, or change the health check in its settings. ${output}`.trimEnd(),
+          },
+        )
+      : new AppError('engine.failed', `${service.name}: ${reason}.`, output === '' ? {} : { hint: output })
     return { state: 'failed', finding, error }
   } finally {
     ports.stop()
   }
 }
 
-/** What a health check found. Without one of the app's own, it is that of the image. */
-function checked({ healthCheck, port }: NewVersion['check']): string {
-  if (healthCheck === undefined) return 'the one that its image brings'
+/** If the app has no health check configured, the failing check must be the image's. */
+function describeFailedCheck({ healthCheck, port }: NewVersion['check']): string {
+  if (healthCheck === undefined) return 'the check built into its image'
   return isPath(healthCheck)
-    ? `GET ${healthCheck} on port ${port} gets no good answer`
-    : `“${healthCheck}” fails`
+    ? `GET ${healthCheck} on port ${port} has not succeeded`
+    : `“${healthCheck}” has failed`
 }
 
-function checkedSoFar(check: NewVersion['check']): string {
+function describePendingCheck(check: NewVersion['check']): string {
   const { healthCheck = 'port' } = check
-  if (healthCheck === 'port') return 'The health check fails so far'
-  return `${checked(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
+  if (healthCheck === 'port') return 'The health check has not passed yet'
+  return `${describeFailedCheck(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
 }
 
 const portHint = ({ instead }: PortFinding): string =>
   instead === null
-    ? 'Set the port that it listens on. An app that takes no requests needs an empty health check.'
+    ? 'Set the port that the app listens on. If it serves no requests, leave its health check empty.'
     : `Set its port to ${instead}.`

@@ -1,82 +1,92 @@
-// Writes down a deploy when it has ended: what became of it, how long it took, and everything that it said.
+// Records a finished deploy's outcome, duration and log in the build history.
 import type { AppBuild, BuildLine } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
-import type { AppBook } from '../../core/store/appBook.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
+import type { AppStore } from '../../core/store/appStore.ts'
 
-interface About extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
-  /** Asked at the end. */
+interface BuildInfo extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
+  /** Called when the deploy finishes. */
   readonly listensOn: () => AppBuild['listensOn']
   /** True if shutdown canceled the deploy. An automatic deploy then starts again after the restart. */
   readonly wasInterrupted: () => boolean
 }
 
-/** Passes on what `sightings` tells. @param add keeps the build */
+/** Passes the status updates through and calls `add` to save the build when they finish. */
 export async function* recordBuild(
-  { listensOn, wasInterrupted, ...about }: About,
-  sightings: AsyncIterable<StepSighting>,
-  add: (...build: Parameters<AppBook['addBuild']> extends [string, ...infer Rest] ? Rest : never) => void,
-): AsyncGenerator<StepSighting> {
-  const began = Date.now()
-  const seconds = (): number => (Date.now() - began) / 1000
+  { listensOn, wasInterrupted, ...info }: BuildInfo,
+  updates: AsyncIterable<StepStatus>,
+  add: (...build: Parameters<AppStore['addBuild']> extends [string, ...infer Rest] ? Rest : never) => void,
+): AsyncGenerator<StepStatus> {
+  const startedAt = Date.now()
+  const seconds = (): number => (Date.now() - startedAt) / 1000
   const log: BuildLine[] = []
-  const end = (state: AppBuild['state'], detail: string): void => {
+  const finish = (state: AppBuild['state'], detail: string): void => {
     try {
-      const at = new Date(began).toISOString()
+      const at = new Date(startedAt).toISOString()
       const outcome =
         state !== 'deployed' && wasInterrupted()
-          ? { state: 'stopped' as const, detail: cutOff }
+          ? { state: 'stopped' as const, detail: INTERRUPTED_DETAIL }
           : { state, detail }
-      add({ ...about, ...outcome, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
+      add({ ...info, ...outcome, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
     } catch {
-      // What was deployed is deployed, also where it cannot be written down.
+      // Failing to save the history must not fail the deploy.
     }
   }
   try {
-    for await (const sighting of sightings) {
-      for (const text of sighting.log) log.push({ at: seconds(), text })
-      if (sighting.state === 'converged') end('deployed', sighting.detail)
-      else if (sighting.state !== 'running') end('stopped', sighting.detail)
-      yield sighting
+    for await (const status of updates) {
+      for (const text of status.log) log.push({ at: seconds(), text })
+      if (status.state === 'converged') finish('deployed', status.detail)
+      else if (status.state !== 'running') finish('stopped', status.detail)
+      yield status
     }
   } catch (error) {
     const detail = errorMessage(error)
     log.push({ at: seconds(), text: detail })
-    end('failed', detail)
+    finish('failed', detail)
     throw error
   }
 }
 
 interface Unfinished {
   readonly operation: Operation
-  /** Who began it. */
+  /** The user who started the operation. */
   readonly who: string
 }
 
-export const cutOff = 'Swarmdeck was closed in the middle'
-/** A deploy that ends the program each time is not begun for ever. */
-const mostCutOffs = 3
+/** Stored in the build history and compared later, so the text must not change. */
+export const INTERRUPTED_DETAIL = 'Swarmdeck was closed in the middle'
+/** Prevents endless retries of a deploy that crashes Swarmdeck. */
+const MAX_INTERRUPTIONS = 3
 
-/** Whether the last deploy of this commit ended with the program, so that it is begun again. @param builds newest first */
-export function isCutOff(builds: readonly AppBuild[], commit: string): boolean {
+/**
+ * Whether the last deploy of this commit was interrupted by Swarmdeck exiting and should be retried.
+ * @param builds newest first
+ */
+export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string): boolean {
   const same = builds.filter((each) => commit.startsWith(each.commit))
-  return same[0]?.detail === cutOff && same.filter(({ detail }) => detail === cutOff).length < mostCutOffs
+  return (
+    same[0]?.detail === INTERRUPTED_DETAIL &&
+    same.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
+  )
 }
 
-/** Deploys that the program before ended in the middle of: what they printed is lost, what they did is not. */
-export function recordCutOff(left: readonly Unfinished[], book: Pick<AppBook, 'builds' | 'addBuild'>): void {
-  for (const { operation, who: by } of left) {
+/** Records deploys that were interrupted in the previous run. Their output is lost, but their steps are known. */
+export function recordInterruptedBuilds(
+  unfinished: readonly Unfinished[],
+  store: Pick<AppStore, 'builds' | 'addBuild'>,
+): void {
+  for (const { operation, who: by } of unfinished) {
     const { action, connectionId, startedAt: at, steps } = operation
     if (action.kind !== 'app.deploy') continue
     const { app, subject } = action
-    if (book.builds(connectionId, app).some((each) => each.at === at)) continue
+    if (store.builds(connectionId, app).some((each) => each.at === at)) continue
     const commit = action.commit.slice(0, 12)
-    const log = [...steps.map((step) => `${step.title}: ${step.detail || step.state}`), cutOff]
-    const about = { app, commit, subject, by, node: '', listensOn: null, seconds: 0 }
-    book.addBuild(
+    const log = [...steps.map((step) => `${step.title}: ${step.detail || step.state}`), INTERRUPTED_DETAIL]
+    const info = { app, commit, subject, by, node: '', listensOn: null, seconds: 0 }
+    store.addBuild(
       connectionId,
-      { ...about, state: 'stopped', detail: cutOff, at },
+      { ...info, state: 'stopped', detail: INTERRUPTED_DETAIL, at },
       log.map((text) => ({ at: 0, text })),
     )
   }

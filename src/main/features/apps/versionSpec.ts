@@ -1,27 +1,27 @@
-// What an app's service becomes with a version that was built.
-import { recordIn, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
-import { argsIn } from '../../../shared/apps/dockerfileParts.ts'
-import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+// Applies a newly built version to an app's record and service spec.
+import { readAppRecord, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { findBuildArgs } from '../../../shared/apps/parseDockerfile.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { isPlacement, labelsOf, newSpec, updated, withHealthCheck } from './appSpec.ts'
+import { isVersionConstraint, labelsOf, createAppSpec, updateAppSpec, withHealthCheck } from './appSpec.ts'
 import type { BuiltVersion } from './buildVersion.ts'
 import type { DeployPlan } from './planDeploy.ts'
 
-export interface Deployed extends Pick<AppVersion, 'at' | 'by'> {
+export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
   readonly plan: DeployPlan
-  /** Of its address, as `htpasswd` writes it; empty where none was typed. */
+  /** The basic auth entry in `htpasswd` format. Empty if no password was entered. */
   readonly login: string
 }
 
-/** @param before as it is by now: somebody may have changed settings during the build */
-export function recordWith(
+/** @param before the freshly read record, because settings may have changed during the build */
+export function buildAppRecord(
   { image }: BuiltVersion,
-  { plan, at, by }: Deployed,
+  { plan, at, by }: DeployInfo,
   before: AppRecord | null,
 ): AppRecord {
   const { action, builder, registry, target } = plan
@@ -38,53 +38,60 @@ export function recordWith(
     blueGreen: action.blueGreen ?? before?.blueGreen ?? false,
     buildOn: action.buildOn ?? before?.buildOn ?? '',
     builtOn: builder.node.id,
-    // The swarm's own is not noted: the app goes on without it once it is removed.
+    // The built-in registry is not recorded, so that deploys keep working if it is removed.
     registry: registry === swarmRegistry ? '' : registry,
     healthCheck: action.healthCheck ?? before?.healthCheck,
     buildSecrets: buildSecrets === undefined ? (before?.buildSecrets ?? []) : Object.keys(buildSecrets),
     target: target || undefined,
-    buildVariables: argsIn(action.dockerfile),
+    buildVariables: findBuildArgs(action.dockerfile),
     pinnedTo: before?.pinnedTo ?? '',
     ...(action.keepsDockerfile ? { dockerfile: action.dockerfile } : {}),
   }
 }
 
 /**
- * @param present null: it is new
- * Errors: `engine.conflict` where no node that may run it has the image: its tasks would wait for ever.
+ * Throws `engine.conflict` if no eligible node has the image, because the tasks would stay pending forever.
+ * @param current null for a new app
  */
-export function specWith(built: BuiltVersion, deployed: Deployed, present: RawSpec | null): RawSpec {
+export function buildVersionSpec(
+  built: BuiltVersion,
+  deployed: DeployInfo,
+  current: RawSpec | null,
+): RawSpec {
   const { plan, login } = deployed
-  const { action, around, builder, others, registry } = plan
+  const { action, resources, builder, otherNodes, registry } = plan
   const settings = { ...action, login, labels: plan.labels }
-  const record = recordWith(built, deployed, present === null ? null : recordIn(labelsOf(present)))
+  const record = buildAppRecord(built, deployed, current === null ? null : readAppRecord(labelsOf(current)))
   const spec =
-    present === null ? newSpec(settings, record, around) : updated(present, settings, record, around)
-  if (built.shipped !== null) refuseNowhere(spec, action.app, built.shipped, [builder.node, ...others])
-  const placed = registry === '' ? spec : onPlatform(spec, builder.node)
-  return withHealthCheck(placed, record, built.means, around.pace)
+    current === null
+      ? createAppSpec(settings, record, resources)
+      : updateAppSpec(current, settings, record, resources)
+  if (built.shipped !== null)
+    assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
+  const placed = registry === '' ? spec : restrictToPlatform(spec, builder.node)
+  return withHealthCheck(placed, record, built.capabilities, resources.healthTiming)
 }
 
-function refuseNowhere(
+function assertSchedulable(
   spec: RawSpec,
   app: string,
-  { on, missing }: NonNullable<BuiltVersion['shipped']>,
+  { nodeIds, missing }: NonNullable<BuiltVersion['shipped']>,
   nodes: readonly SwarmNode[],
 ): void {
   const constraints = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(
-    (each) => !isPlacement(app, each),
+    (each) => !isVersionConstraint(app, each),
   )
-  const having = nodes.filter(({ id }) => on.has(id))
-  if (fittingNodes(having, constraints).length > 0) return
+  const nodesWithImage = nodes.filter(({ id }) => nodeIds.has(id))
+  if (eligibleNodes(nodesWithImage, constraints).length > 0) return
   throw new AppError('engine.conflict', `No node that may run ${app} has the image.`, {
     hint:
       missing.length === 0
-        ? `It may only run where ${listed(constraints)} holds.`
-        : `Left out: ${listed(missing)}. Deploy again once that is mended.`,
+        ? `Its placement constraints are ${formatList(constraints)}.`
+        : `Skipped nodes: ${formatList(missing)}. Fix the problem, then deploy again.`,
   })
 }
 
-const onPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
+const restrictToPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
   ...spec,
   TaskTemplate: {
     ...spec.TaskTemplate,

@@ -1,132 +1,135 @@
-// Finds out whether a new version of an app listens on the port that requests are sent to, which the kernel of its node tells, and
-// whether its health check fails meanwhile.
+// Watches a new version during startup. Reads the node's /proc to see whether it listens on the expected port,
+// and tracks failing health checks.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { listeningIn, type Listening } from './healthCheck.ts'
+import { parseListeners, type Listener } from './healthCheck.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Milliseconds. */
-const everyMs = 3000
-/** Who listens elsewhere for so long listens there. */
-const settledMs = 30_000
-/** A task without a health check may run before it listens. */
-const startingMs = 20_000
-/** A node that did not tell so often is not waited for. */
-const mostFailures = 3
+const POLL_INTERVAL_MS = 3000
+/** An app that listens only on other ports for this long is assumed to use the wrong port. */
+const WRONG_PORT_AFTER_MS = 30_000
+/** Without a health check, a task counts as running before it starts listening. */
+const STARTUP_GRACE_MS = 20_000
+/** Stop watching after this many failed inspections. */
+const MAX_FAILURES = 3
 
-/** A check may come too early once. */
-const leastFailedChecks = 2
+/** The first health check may simply run too early. */
+const MIN_FAILED_CHECKS = 2
 
 const inspected = z.looseObject({
   State: z.looseObject({
     Pid: z.number(),
-    /** The last checks, the newest at the end. */
+    /** Recent health checks, oldest first. */
     Health: z.looseObject({ Log: z.array(z.looseObject({ ExitCode: z.number() })).nullish() }).nullish(),
   }),
 })
 type ContainerState = z.infer<typeof inspected>['State']
 
 export interface PortWatch {
-  /** What its newest task listens on; null while nobody knows. */
-  found: readonly Listening[] | null
-  /** Whether the last health checks of its newest task failed. */
+  /** The ports that the newest task listens on. Null until known. */
+  listeners: readonly Listener[] | null
+  /** Whether the newest task's recent health checks failed. */
   failsCheck: boolean
-  /** Aborts once it is plain that it listens elsewhere. */
-  readonly isElsewhere: AbortSignal
-  /** Once it listens there, or has had the time to. */
+  /** Aborts once the app is known to listen on a different port. */
+  readonly wrongPortSignal: AbortSignal
+  /** Resolves once the app listens on the expected port or the grace period ends. */
   settled(signal: AbortSignal): Promise<void>
   stop(): void
 }
 
-interface Watched {
+interface WatchedService {
   readonly id: string
-  /** Of the new version. */
+  /** The new version's image. */
   readonly image: string
-  /** Null: nobody wants to know. */
+  /** Null disables the watch. */
   readonly port: number | null
 }
 
-/** Looks at the tasks of a service that start or run. Their port is settled once one listens on it. */
+/** Polls the service's newest task. Stops reading ports once the expected one is open. */
 export function watchPort(
-  service: Watched,
-  around: StepTools,
+  service: WatchedService,
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
 ): PortWatch {
-  const ending = new AbortController()
-  const known = new AbortController()
-  const elsewhere = new AbortController()
+  const stopped = new AbortController()
+  const portConfirmed = new AbortController()
+  const wrongPort = new AbortController()
   const watch: PortWatch = {
-    found: null,
+    listeners: null,
     failsCheck: false,
-    isElsewhere: elsewhere.signal,
+    wrongPortSignal: wrongPort.signal,
     settled: async (signal) => {
-      await pause(startingMs, AbortSignal.any([signal, ending.signal, known.signal]))
+      await pause(STARTUP_GRACE_MS, AbortSignal.any([signal, stopped.signal, portConfirmed.signal]))
     },
-    stop: () => ending.abort(),
+    stop: () => stopped.abort(),
   }
-  const look = async (port: number): Promise<void> => {
+  const poll = async (port: number): Promise<void> => {
     let since: number | null = null
     let failures = 0
-    while (!ending.signal.aborted) {
-      await pause(everyMs, ending.signal)
-      const seen = await lookAt(service, around, tools, ending.signal, known.signal.aborted).catch(
-        (error: unknown) => {
-          // Where there is no shell, there never will be one.
-          failures += error instanceof AppError && error.code === 'host.noShell' ? mostFailures : 1
-          return null
-        },
-      )
-      if (ending.signal.aborted) return
-      if (failures >= mostFailures) ending.abort()
-      watch.failsCheck = seen?.failsCheck ?? false
-      if (known.signal.aborted) continue
-      const ports = seen?.ports ?? null
-      if (ports !== null) watch.found = ports
-      if (ports !== null && isOpen(ports, port)) known.abort()
+    while (!stopped.signal.aborted) {
+      await pause(POLL_INTERVAL_MS, stopped.signal)
+      const inspection = await inspectNewestTask(
+        service,
+        stepTools,
+        tools,
+        stopped.signal,
+        portConfirmed.signal.aborted,
+      ).catch((error: unknown) => {
+        // A missing shell is permanent, so give up immediately.
+        failures += error instanceof AppError && error.code === 'host.noShell' ? MAX_FAILURES : 1
+        return null
+      })
+      if (stopped.signal.aborted) return
+      if (failures >= MAX_FAILURES) stopped.abort()
+      watch.failsCheck = inspection?.failsCheck ?? false
+      if (portConfirmed.signal.aborted) continue
+      const ports = inspection?.ports ?? null
+      if (ports !== null) watch.listeners = ports
+      if (ports !== null && isOpen(ports, port)) portConfirmed.abort()
       since = ports?.some(({ isLocal }) => !isLocal) ? (since ?? Date.now()) : null
-      if (since !== null && Date.now() - since > settledMs) elsewhere.abort()
+      if (since !== null && Date.now() - since > WRONG_PORT_AFTER_MS) wrongPort.abort()
     }
   }
-  if (service.port === null) ending.abort()
-  else void look(service.port)
+  if (service.port === null) stopped.abort()
+  else void poll(service.port)
   return watch
 }
 
-const isOpen = (all: readonly Listening[], port: number): boolean =>
+const isOpen = (all: readonly Listener[], port: number): boolean =>
   all.some((each) => each.port === port && !each.isLocal)
 
-interface Look {
-  /** Null where nobody asked, the container does not run, or its node tells nothing. */
-  readonly ports: Listening[] | null
+interface TaskInspection {
+  /** Null if the ports were not read, the container is not running, or /proc is unreadable. */
+  readonly ports: Listener[] | null
   readonly failsCheck: boolean
 }
 
-/** Null where no task has a container yet. */
-async function lookAt(
-  { id, image }: Watched,
-  around: StepTools,
+/** Returns null if no task has a container yet. */
+async function inspectNewestTask(
+  { id, image }: WatchedService,
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
   isPortKnown: boolean,
-): Promise<Look | null> {
+): Promise<TaskInspection | null> {
   const names = { service: () => undefined, nodeName: () => undefined }
   const filters = { service: [id], 'desired-state': ['running'] }
-  const tasks = await readTasks(await around.engine(signal), filters, names, signal)
+  const tasks = await readTasks(await stepTools.engine(signal), filters, names, signal)
   const task = tasks
     .filter((each) => each.image === image && each.containerId !== null)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))[0]
   if (task === undefined || task.nodeId === null || task.containerId === null) return null
   const host = await tools.nodeHost(task.nodeId, signal)
   const state = await stateOf(host, task.containerId, signal)
-  const last = (state.Health?.Log ?? []).slice(-leastFailedChecks)
+  const last = (state.Health?.Log ?? []).slice(-MIN_FAILED_CHECKS)
   return {
     ports: isPortKnown ? null : await portsOf(host, state, signal),
-    failsCheck: last.length === leastFailedChecks && last.every(({ ExitCode: code }) => code !== 0),
+    failsCheck: last.length === MIN_FAILED_CHECKS && last.every(({ ExitCode: code }) => code !== 0),
   }
 }
 
@@ -139,32 +142,32 @@ async function portsOf(
   host: Host,
   { Pid: pid }: ContainerState,
   signal: AbortSignal,
-): Promise<Listening[] | null> {
+): Promise<Listener[] | null> {
   if (pid === 0) return null
   const shell = await host.shell(signal)
   const { code, stdout } = await shell.run(`cat /proc/${pid}/net/tcp /proc/${pid}/net/tcp6`, { signal })
-  return code === 0 || stdout !== '' ? listeningIn(stdout) : null
+  return code === 0 || stdout !== '' ? parseListeners(stdout) : null
 }
 
-/** Null where the container does not run, or its node tells nothing. */
-export const listeningOn = async (
+/** Returns null if the container is not running or /proc is unreadable. */
+export const readListeners = async (
   host: Host,
   container: string,
   signal: AbortSignal,
-): Promise<Listening[] | null> => portsOf(host, await stateOf(host, container, signal), signal)
+): Promise<Listener[] | null> => portsOf(host, await stateOf(host, container, signal), signal)
 
 export interface PortFinding {
   readonly text: string
-  /** The only other port that it may mean; null where that is not plain. */
+  /** The port that the app listens on instead. Null unless there is exactly one. */
   readonly instead: number | null
 }
 
-/** Null where it listens as it should, or nobody knows. */
-export function portFinding(found: readonly Listening[] | null, port: number): PortFinding | null {
+/** Returns null if the app listens on the expected port or its ports are unknown. */
+export function diagnosePort(found: readonly Listener[] | null, port: number): PortFinding | null {
   if (found === null || isOpen(found, port)) return null
   if (found.some((each) => each.port === port))
     return {
-      text: `The app listens on port ${port} of 127.0.0.1 only, where no request reaches it: have it listen on 0.0.0.0`,
+      text: `The app listens on port ${port} of 127.0.0.1 only, so requests cannot reach it. Have it listen on 0.0.0.0`,
       instead: null,
     }
   const others = found.filter(({ isLocal }) => !isLocal).map((each) => each.port)

@@ -23,8 +23,8 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
   beforeAll(async () => {
     lab = await labApp([1], true)
     const job = ['service', 'create', '--detach', '--mode', 'replicated-job', '--restart-condition', 'none']
-    const here = ['--constraint', 'node.hostname==node1']
-    dockerOn(1, ...job, ...here, '--name', 'report', image, 'sh', '-c', 'echo 42 orders counted')
+    const onNode1 = ['--constraint', 'node.hostname==node1']
+    dockerOn(1, ...job, ...onNode1, '--name', 'report', image, 'sh', '-c', 'echo 42 orders counted')
     dockerOn(1, ...job, '--name', 'broken', image, 'sh', '-c', 'echo no disk >&2; exit 3')
   }, 120_000)
   afterAll(async () => {
@@ -51,7 +51,7 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
     return []
   }
 
-  it('runs by itself, and its exit code and output are kept', async () => {
+  it('runs automatically and records its exit code and output', async () => {
     await eventually(() => expect(dockerOn(1, 'service', 'ps', 'report')).toContain('Complete'), 60_000)
     const [broken, report] = await runsOf('broken', 'report')
     expect(report).toMatchObject({ outcome: 'done', why: 'schedule' })
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
     expect(broken?.log.at(-1)).toBe('no disk')
   }, 240_000)
 
-  it('leaves the containers of its last five runs', async () => {
+  it('keeps the containers of its last five runs', async () => {
     const { app, connectionId, context } = lab
     const rules = async () => {
       for await (const now of app.handlers.automation.watch({ connectionId }, context)) return now.rules
@@ -83,8 +83,8 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
 describe.skipIf(!hasLab)('a stack that follows its branch', () => {
   const stack = 'followed'
   let repository = ''
-  const git = (...words: string[]): string =>
-    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@m', '-C', repository, ...words], {
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@m', '-C', repository, ...args], {
       encoding: 'utf8',
     })
   const commit = (subject: string, path: string, text: string): void => {
@@ -112,22 +112,22 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
     rmSync(repository, { recursive: true })
   }, 120_000)
 
-  async function deployManually(by: LabApp): Promise<void> {
-    const { app, connectionId, context } = by
+  async function deployManually(instance: LabApp): Promise<void> {
+    const { app, connectionId, context } = instance
     const source = await app.handlers.stacks.readGit({ url: repository, ref: '', path: 'shop' }, context)
     const request = { connectionId, stack, source, prune: true, resolveImage: 'always' } as const
     const { id: plan } = await app.handlers.stacks.plan(request, context)
-    await by.ended({ kind: 'stack.deploy', stack, plan })
+    await instance.runToEnd({ kind: 'stack.deploy', stack, plan })
   }
 
-  it('is not deployed twice by two programs that see a commit at once', async () => {
+  it('is deployed once if two Swarmdeck instances see a commit at the same time', async () => {
     const other = await labApp([1])
     for (const each of [lab, other]) await deployManually(each)
     commit('Update web', 'shop/compose.yml', file('web', 'queue').replace('web:1.0', 'web:2.0'))
-    const ends = await Promise.allSettled(
-      [lab, other].map((each) => each.ended({ kind: 'stack.deployNewest', stack })),
+    const results = await Promise.allSettled(
+      [lab, other].map((each) => each.runToEnd({ kind: 'stack.deployNewest', stack })),
     )
-    expect(ends.map(({ status }) => status)).toContain('fulfilled')
+    expect(results.map(({ status }) => status)).toContain('fulfilled')
     expect(dockerOn(1, 'service', 'ps', '-q', `${stack}_web`).split('\n')).toHaveLength(2)
     await other.close()
   }, 300_000)
@@ -138,7 +138,7 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
     await deployManually(lab)
     dockerOn(1, 'service', 'scale', '--detach', `${stack}_queue=2`)
     commit('Add a worker', 'shop/compose.yml', file('web', 'queue', 'worker'))
-    const { state, log } = await lab.ended({ kind: 'stack.deployNewest', stack })
+    const { state, log } = await lab.runToEnd({ kind: 'stack.deployNewest', stack })
     expect(state).toBe('converged')
     expect(log.map(({ text }) => text)).toContainEqual(expect.stringMatching(/_queue.*replicas.*2.*1/))
     await eventually(() => expect(services()).toContain(`${stack}_queue 1/1`))
@@ -151,11 +151,11 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
   })
 })
 
-describe.skipIf(!hasLab)('rules that answer what happens', () => {
+describe.skipIf(!hasLab)('rules that react to changes', () => {
   let lab: LabApp
   const services = ['rolling', 'patched', 'busy']
   beforeAll(async () => {
-    // Registries are asked over HTTPS, which the lab's does not speak.
+    // Swarmdeck queries registries over HTTPS, but the lab's registry supports only HTTP.
     const fetch: typeof globalThis.fetch = (url, init) =>
       globalThis.fetch(
         (url instanceof Request ? url.url : url.toString()).replace(
@@ -171,11 +171,11 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
     await lab.close()
   })
   const push = (from: string, to: string): void => {
-    for (const words of [
+    for (const args of [
       ['pull', '-q', `${registry}/${from}`],
       ['tag', `${registry}/${from}`, `${registry}/${to}`],
     ])
-      dockerOn(1, ...words)
+      dockerOn(1, ...args)
     dockerOn(1, 'push', '-q', `${registry}/${to}`)
   }
   const add = async (
@@ -195,8 +195,8 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
   const imageOf = (service: string): string =>
     dockerOn(1, 'service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', service)
 
-  it('new builds and new patch versions are rolled out, and one that fails goes back', async () => {
-    // The registry keeps what was pushed before.
+  it('rolls out new builds and patch versions, and rolls back a failing version', async () => {
+    // Use a unique name, because the registry still has images from earlier runs.
     const patched = `patched${Date.now()}`
     push('web:1.0', 'rolling:latest')
     push('web:1.0', `${patched}:1.0.0`)
@@ -237,7 +237,7 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
       if (alerts.some(({ text }) => text.includes('Update images'))) break
   }, 600_000)
 
-  it('space is freed on the node whose disk fills', async () => {
+  it('frees space on the node whose disk is filling up', async () => {
     const { app, context } = lab
     const disk = { of: 'node', figure: 'disk', over: 1 } as const
     const rule = {
@@ -269,10 +269,10 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
     const runs = await add('Busy', load, [{ kind: 'service.scale', service: 'busy', replicas: 1 }])
     const replicas = (): string =>
       dockerOn(1, 'service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', 'busy')
-    // Somebody looks, so that it is measured every few seconds.
-    const looking = new AbortController()
-    const signal = AbortSignal.any([looking.signal, lab.context.signal])
-    const look = async (): Promise<void> => {
+    // With a subscriber, metrics are sampled every few seconds.
+    const controller = new AbortController()
+    const signal = AbortSignal.any([controller.signal, lab.context.signal])
+    const watchMetrics = async (): Promise<void> => {
       const { connectionId, context, app } = lab
       for await (const _ of app.handlers.metrics.watch(
         { connectionId, tasksOf: null },
@@ -280,10 +280,10 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
       ))
         continue
     }
-    const looks = look()
+    const watching = watchMetrics()
     await eventually(() => expect(replicas()).toBe('3'), 120_000)
-    looking.abort()
-    await looks
+    controller.abort()
+    await watching
     await eventually(async () => {
       const all = await runs()
       expect(all.map(({ outcome }) => outcome)).toEqual(all.map(() => 'done'))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { TaskFigures } from '../../../shared/model/metrics.ts'
+import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
@@ -14,7 +14,7 @@ interface Options {
   readonly cpu?: ReadonlyArray<number | null>
 }
 
-const UNMEASURED_TASK: TaskFigures = {
+const UNMEASURED_TASK: TaskMetrics = {
   taskId: 't1',
   serviceId: 's1',
   nodeId: 'n1',
@@ -46,7 +46,7 @@ function measure({ service, isSynced = true, isPartial, ageMinutes = 0, cpu = [2
   const tasks = cpu.map((cpuPercent) => ({ ...UNMEASURED_TASK, cpuPercent }))
   const at = new Date(Date.now() - ageMinutes * 60_000).toISOString()
   const sources = {
-    clusters: { picture: () => state, completePicture: () => (isPartial === true ? null : state) },
+    clusters: { snapshot: () => state, fullSnapshot: () => (isPartial === true ? null : state) },
     metrics: { latest: () => ({ at, tasksOf: () => tasks }) },
   }
   return measureLoad(sources, 'c1', 'web', 'cpu')
@@ -56,7 +56,7 @@ it("averages the measured tasks, in percent of the service's limit", () => {
   expect(measure({ cpu: [20, 40, null] })).toMatchObject({ percent: 60, replicas: 2 })
 })
 
-it('leaves a service alone that is scaled to 0', () => {
+it('ignores a service that is scaled to 0', () => {
   expect(measure({ service: { mode: { kind: 'replicated', replicas: 0 } } })).toBeNull()
 })
 

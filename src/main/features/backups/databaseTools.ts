@@ -1,39 +1,39 @@
-// What each kind of database is dumped and loaded with: short scripts that run in its own container, where the login is found in
-// the variables of the official images. Swarmdeck does not need to know it.
+// Dump and load scripts for each database type. They run in the database's container and read the credentials
+// from the variables of the official images, so Swarmdeck does not need to know them.
 import { randomBytes } from 'node:crypto'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
-  /** Writes everything to its standard output, compressed by nobody: a pipe would hide that it failed. */
+  /** Writes the dump to stdout uncompressed, because a pipe to a compressor would hide a failure. */
   readonly dump: string
   /** Ends the dump that has the same `SWARMDECK_DUMP`, and releases its locks in the server. */
   readonly stop: string
   /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
   readonly stallTimeoutMs: number
-  /** Whether a dump ends as a whole one does. @param tail its last bytes, at most `tailBytes` */
-  readonly isWhole: (tail: Buffer) => boolean
+  /** Checks for the dump's end marker. @param tail the last bytes of the dump, at most `TAIL_BYTES` */
+  readonly isComplete: (tail: Buffer) => boolean
   /** Variables of a new, empty server in a scratch container. */
   readonly env: readonly string[]
-  /** Variables of the service that a new server needs, too, as they decide how its files are laid out. */
-  readonly keptEnv: readonly string[]
-  /** Whether the same holds for its arguments. */
-  readonly keepsArgs: boolean
+  /** Service variables that a new server inherits, because they determine its file layout. */
+  readonly inheritedEnv: readonly string[]
+  /** Whether a new server also inherits the service's arguments. */
+  readonly inheritsArgs: boolean
   /** Options that a new server needs even if it gets no other arguments. */
-  readonly keptOptions: readonly string[]
+  readonly inheritedOptions: readonly string[]
   /** The option that moves the data folder. */
   readonly folderOption: string | null
-  /** Succeeds once the server is up for good: images start one for the set-up first, which takes no connections over TCP. */
+  /** Succeeds once the final server is up. Images first start a setup server, which accepts no TCP connections. */
   readonly ready: string
   /** The server reads the dump from a file when it starts. Otherwise `load` reads it. */
   readonly loadsFile: boolean
-  /** Takes a dump from its standard input, and prints what the server holds then. */
+  /** Loads a dump from stdin and prints a summary of the server's contents. */
   readonly load: string
 }
 
-export const tailBytes = 1000
+export const TAIL_BYTES = 1000
 
-/** `first A B` prints the value of A, or what is in the file that A_FILE names, else those of B. */
-const first = [
+/** `first A B` prints the value of A or the contents of the file named by A_FILE, and falls back to B. */
+const FIRST_VALUE_FUNCTION = [
   'first() {',
   '  for name in "$@"; do',
   '    eval "value=\\${$name:-} file=\\${${name}_FILE:-}"',
@@ -44,7 +44,7 @@ const first = [
   '}',
 ].join('\n')
 
-const lines = (...all: string[]): string => [first, ...all].join('\n')
+const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all].join('\n')
 
 const MINUTE_MS = 60_000
 const LOCK_TIMEOUT_MS = MINUTE_MS
@@ -54,8 +54,8 @@ const MAX_PACKET_BYTES = 2 ** 30
 const PID_FILE = '"/dev/shm/$SWARMDECK_DUMP"'
 
 /** Records the process group for `KILL_DUMP`, and prints only the end of the tool's messages, where its error is. */
-const killable = (...script: string[]): string =>
-  lines(
+const buildKillableScript = (...script: string[]): string =>
+  buildScript(
     `echo $$ 2>/dev/null >${PID_FILE}`,
     // The shell outlives the tool, so that no zombie is left to the server.
     'trap : TERM',
@@ -81,14 +81,14 @@ const redisLogin = [
 ]
 
 /** Prints `name=value` for each setting that names a data file. */
-export const REDIS_FILES_SCRIPT = lines(
+export const REDIS_FILES_SCRIPT = buildScript(
   ...redisLogin,
   'for name in dir dbfilename appendonly appenddirname appendfilename; do',
   '  redis-cli -p "${SWARMDECK_PORT:-6379}" config get $name | { read -r key; read -r value; if [ "$key" = $name ]; then echo "$name=$value"; else echo "$key" >&2; fi; }',
   'done',
 )
 
-/** Of the superuser of a new server. It stays where the dump brings none, so nobody may guess it. */
+/** Superuser password of a new server. It remains in effect if the dump sets none, so it must be unguessable. */
 const password = randomBytes(18).toString('hex')
 
 /** MariaDB's programs had MySQL's names before version 11. */
@@ -100,26 +100,26 @@ const mysqlScratch = `export MYSQL_PWD=${password}`
 
 export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
-    dump: lines(
+    dump: buildScript(
       ...postgresLogin,
-      // A new server is set up with the same superuser: see `forNewServer`.
+      // A new server is set up with the same superuser: see `preparePostgresDump`.
       'echo "-- Superuser: $user"',
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
     // No signals: the server is process 1, and restarts all sessions if it inherits a process that was killed.
-    stop: lines(
+    stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
       // The dump may be between two databases.
       'end; sleep 1; end',
     ),
     stallTimeoutMs: 30 * MINUTE_MS,
-    isWhole: (tail) => tail.includes('-- PostgreSQL database cluster dump complete'),
+    isComplete: (tail) => tail.includes('-- PostgreSQL database cluster dump complete'),
     env: [`POSTGRES_PASSWORD=${password}`, `POSTGRESQL_PASSWORD=${password}`, 'POSTGRES_DB=postgres'],
-    keptEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD'],
-    keepsArgs: true,
-    keptOptions: [],
+    inheritedEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD'],
+    inheritsArgs: true,
+    inheritedOptions: [],
     folderOption: null,
     ready: `PGPASSWORD=${password} psql -h 127.0.0.1 -U "$POSTGRES_USER" -d postgres -qc 'SELECT 1'`,
     loadsFile: false,
@@ -145,14 +145,14 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ].join('\n'),
   },
   mysql: {
-    dump: killable(
+    dump: buildKillableScript(
       ...mysqlPrograms,
       'export MYSQL_PWD',
       `set -- --single-transaction --quick --routines --events --triggers --default-character-set=utf8mb4 --max-allowed-packet=${MAX_PACKET_BYTES}`,
       '"$dump" --help 2>/dev/null | grep -q set-gtid-purged && set -- "$@" --set-gtid-purged=OFF',
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
       '"$client" -uroot -e "DO 1" 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
-      // Root may have a random password. Then the user of the image's variables dumps what it sees, and itself.
+      // Root may have a random password. In that case, the application user dumps its own database and account.
       'user=$(first MARIADB_USER MYSQL_USER) || exec "$dump" -uroot "$@" --all-databases',
       'MYSQL_PWD=$(first MARIADB_PASSWORD MYSQL_PASSWORD)',
       'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
@@ -166,12 +166,12 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ),
     stop: KILL_DUMP,
     stallTimeoutMs: 5 * MINUTE_MS,
-    isWhole: (tail) => tail.includes('-- Dump completed'),
+    isComplete: (tail) => tail.includes('-- Dump completed'),
     env: [`MARIADB_ROOT_PASSWORD=${password}`, `MYSQL_ROOT_PASSWORD=${password}`],
-    keptEnv: [],
-    keepsArgs: true,
+    inheritedEnv: [],
+    inheritsArgs: true,
     // MariaDB's image writes the port into the data folder, for its health check.
-    keptOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
+    inheritedOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
     folderOption: '--datadir',
     ready: [
       ...mysqlPrograms,
@@ -182,7 +182,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     load: [
       ...mysqlPrograms,
       mysqlScratch,
-      // The check of MariaDB's image logs in with the password in this file; the dump brings another one.
+      // The MariaDB image's health check logs in with the password in this file, but the dump sets a different one.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
       `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',
@@ -197,21 +197,21 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ].join('\n'),
   },
   mongodb: {
-    dump: killable(
+    dump: buildKillableScript(
       'set -- --archive --port "${SWARMDECK_PORT:-27017}"',
       'user=$(first MONGO_INITDB_ROOT_USERNAME MONGODB_ROOT_USER) || exec mongodump "$@"',
       "password=$(first MONGO_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD | sed \"s/'/''/g\")",
-      // As an argument it would show in the list of processes.
+      // As an argument, the password would show up in the process list.
       'printf "password: \'%s\'\\n" "$password" |',
       '  mongodump "$@" --config /dev/stdin --username "$user" --authenticationDatabase admin',
     ),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,
-    isWhole: (tail) => tail.subarray(-4).equals(Buffer.alloc(4, 0xff)),
+    isComplete: (tail) => tail.subarray(-4).equals(Buffer.alloc(4, 0xff)),
     env: [],
-    keptEnv: ['GLIBC_TUNABLES'],
-    keepsArgs: false,
-    keptOptions: ['--directoryperdb', '--wiredTigerDirectoryForIndexes'],
+    inheritedEnv: ['GLIBC_TUNABLES'],
+    inheritsArgs: false,
+    inheritedOptions: ['--directoryperdb', '--wiredTigerDirectoryForIndexes'],
     folderOption: '--dbpath',
     ready: 'mongodump --quiet --db admin --collection none --archive=/dev/null',
     loadsFile: false,
@@ -221,22 +221,22 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ].join('\n'),
   },
   redis: {
-    dump: killable(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
+    dump: buildKillableScript(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,
-    // The end mark, and a checksum of 8 bytes. A server that sends it without a file of its own adds 40 digits, which Redis skips.
-    isWhole: (tail) =>
+    // An end marker and an 8-byte checksum. A diskless transfer appends 40 hex digits, which Redis ignores.
+    isComplete: (tail) =>
       tail.at(-9) === 0xff ||
       (tail.at(-49) === 0xff && /^[\da-f]{40}$/.test(tail.toString('latin1', tail.length - 40))),
     env: [],
-    keptEnv: [],
-    keepsArgs: false,
-    keptOptions: ['--dbfilename', '--appenddirname', '--appendfilename', '--databases'],
+    inheritedEnv: [],
+    inheritsArgs: false,
+    inheritedOptions: ['--dbfilename', '--appenddirname', '--appendfilename', '--databases'],
     folderOption: '--dir',
     ready: 'redis-cli ping | grep -q PONG',
     loadsFile: true,
     load: [
-      // With `appendonly yes`, Redis starts from that file alone, and empty where there is none.
+      // With `appendonly yes`, Redis loads only the append-only file, and starts empty if it is missing.
       'redis-cli config set appendonly yes >/dev/null || exit',
       'while redis-cli info persistence | grep -Eq "aof_rewrite_(in_progress|scheduled):1"; do sleep 0.2; done',
       'redis-cli info persistence | grep -q aof_last_bgrewrite_status:ok || { echo "the append-only file could not be written" >&2; exit 1; }',

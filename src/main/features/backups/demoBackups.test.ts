@@ -1,12 +1,12 @@
-// Backups on the demo swarm through the whole application: made, tested, restored and removed.
+// Creates, tests, restores and removes backups on the demo swarm, through the whole application.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview } from '../../../shared/model/backupOverview.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -15,7 +15,7 @@ const destination = 'disk'
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
     () => [],
   )
@@ -27,16 +27,16 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-async function read(): Promise<BackupsReading> {
-  let last: BackupsReading | null = null
+async function read(): Promise<BackupOverview> {
+  let last: BackupOverview | null = null
   for await (const each of demo.app.handlers.backups.read({ connectionId: demo.connectionId }, demo.context))
     last = each
   if (last === null) throw new Error('nothing was read')
   return last
 }
-async function done(action: ActionInput): Promise<Operation> {
-  const operation = await demo.ended(action)
-  expect(operation.state, told(operation)).toBe('converged')
+async function runAction(action: ActionInput): Promise<Operation> {
+  const operation = await demo.runToEnd(action)
+  expect(operation.state, formatOperation(operation)).toBe('converged')
   return operation
 }
 const newest = (name: string) => {
@@ -44,7 +44,7 @@ const newest = (name: string) => {
   return { destination, copy: `lab/${name}/${manifest}`, name }
 }
 
-test('a stack stands for the data that it has when the backup runs', async () => {
+test('resolves a stack to the data it has when the backup runs', async () => {
   const { title, consequences } = await demo.preview({
     kind: 'backup.create',
     sources: [],
@@ -58,7 +58,7 @@ test('a stack stands for the data that it has when the backup runs', async () =>
   ])
 })
 
-test('all data is kept, tested and removed, and what was kept comes back', async () => {
+test('backs up all data, then tests, restores and removes backups', async () => {
   const { consequences } = await demo.preview({ kind: 'backup.create', sources: [], destination })
   expect(consequences.map(({ text }) => text)).toEqual([
     '2 databases are dumped while running: auth_db and shop_cache.',
@@ -67,7 +67,7 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     'The backups go to disk.',
     'No existing backup is deleted.',
   ])
-  await done({ kind: 'backup.create', sources: [], destination })
+  await runAction({ kind: 'backup.create', sources: [], destination })
   expect((await read()).data.map(({ name, state }) => [name, state])).toEqual([
     ['auth_db', 'backedUp'],
     ['shop_cache', 'backedUp'],
@@ -75,7 +75,7 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     ['shop_search-index', 'backedUp'],
     ['shop_search-index', 'backedUp'],
   ])
-  // Of what each node keeps, the forecast knows the age of the backup.
+  // The node failure forecast includes the date of each volume's backup.
   const { connectionId, context } = demo
   const node = { connectionId, node: 'demo-node1' }
   const { findings } = await demo.app.handlers.nodes.failure(node, context)
@@ -84,7 +84,7 @@ test('all data is kept, tested and removed, and what was kept comes back', async
   )
   const details: string[] = []
   for (const name of ['auth_db', 'shop_cache', 'monitoring_prometheus'])
-    details.push((await done({ kind: 'backup.test', ...newest(name) })).detail)
+    details.push((await runAction({ kind: 'backup.test', ...newest(name) })).detail)
   expect(details).toEqual([
     'The backup of auth_db can be restored: 1 database, 14 tables',
     'The backup of shop_cache can be restored: 12840 keys',
@@ -97,42 +97,42 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     'The backup is loaded into the new volume auth_db-data on demo-node5.',
     'auth_db restarts with the new volume.',
     'auth_db will run on demo-node5 only, where its data is.',
-    'The file of stack auth does not know of this.',
+    'The stack file of auth does not include this change.',
   ])
-  const moved = await done({ kind: 'backup.restore', ...newest('auth_db'), into })
+  const moved = await runAction({ kind: 'backup.restore', ...newest('auth_db'), into })
   expect(moved.detail).toBe('auth_db-data on demo-node5 holds the backup; auth_db uses it')
-  const replaced = await done({
+  const replaced = await runAction({
     kind: 'backup.restore',
     ...newest('monitoring_prometheus'),
     into: { kind: 'inPlace' },
   })
   expect(replaced.detail).toMatch(
-    /^monitoring_prometheus holds the backup, and monitoring_prometheus-before-\S+ what was there before$/,
+    /^monitoring_prometheus holds the backup, and monitoring_prometheus-before-\S+ holds the previous data$/,
   )
-  await done({ kind: 'backup.remove', copies: [newest('auth_db')] })
+  await runAction({ kind: 'backup.remove', copies: [newest('auth_db')] })
   expect((await read()).data[0]).toMatchObject({ name: 'auth_db', copies: [] })
 }, 120_000)
 
-test('what is gone fails with its reason, and keeps no other from being backed up', async () => {
+test('reports missing data as failed and still backs up the rest', async () => {
   const sources = [
     { kind: 'database', service: 'old_db' },
     { kind: 'volume', volume: 'old', node: 'demo-node2' },
     { kind: 'volume', volume: 'monitoring_prometheus', node: 'demo-node1' },
   ] as const
-  const { steps, state, error } = await demo.ended({
+  const { steps, state, error } = await demo.runToEnd({
     kind: 'backup.create',
     sources: [...sources],
     destination,
   })
   expect(steps.map((step) => `${step.state}: ${step.detail.replace(/\d.*/, '')}`)).toEqual([
-    'failed: There is no service old_db any more.',
-    'failed: There is no volume old on demo-node',
+    'failed: The service old_db no longer exists.',
+    'failed: The volume old no longer exists on demo-node',
     'done: ',
   ])
   expect([state, error?.message]).toEqual([
     'failed',
     expect.stringMatching(
-      /^There is no service old_db any more\. There is no volume old .* Backed up 1 of 3 items/,
+      /^The service old_db no longer exists\. The volume old no longer exists .* Backed up 1 of 3 items/,
     ),
   ])
 })

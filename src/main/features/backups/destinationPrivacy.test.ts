@@ -2,11 +2,11 @@ import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import type { Access } from '../../../shared/access/access.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { backupPlace } from '../../../shared/model/backupDestination.ts'
-import { destinationState } from '../../../shared/model/backupReading.ts'
-import { maskedPlace, visibleDestination } from './destinationPrivacy.ts'
-import type { Place } from './places/place.ts'
-import { s3Place } from './places/s3Place.ts'
+import { backupLocation } from '../../../shared/model/backupDestination.ts'
+import { destinationState } from '../../../shared/model/backupOverview.ts'
+import { openMaskedStorage, visibleDestination } from './destinationPrivacy.ts'
+import type { BackupStorage } from './storage/storage.ts'
+import { createS3Storage } from './storage/s3Storage.ts'
 
 const { signal } = new AbortController()
 const PRIVATE = /acme|AKIAKEY|127\.0\.0|archivist/i
@@ -18,7 +18,7 @@ const bucket = {
   folder: '',
   accessKey: 'AKIAKEY',
 } as const
-const ssh = backupPlace.parse({
+const ssh = backupLocation.parse({
   kind: 'ssh',
   path: '/home/archivist',
   endpoint: { kind: 'ssh', host: 'acme-nas', user: 'archivist' },
@@ -30,12 +30,15 @@ const failure = (work: Promise<unknown>) =>
   )
 
 test.each(['NoSuchBucket', 'InvalidAccessKeyId', 'AccessDenied', 'SomethingElse'])(
-  'the S3 error %s names neither address, bucket nor key',
+  'the S3 error %s does not reveal the address, bucket or key',
   async (code) => {
     const body = `<Error><Code>${code}</Code><Message>AKIAKEY may not use acme.vault</Message></Error>`
-    const s3 = s3Place(bucket, 'secret', { send: async () => new Response(body, { status: 403 }), tries: 1 })
+    const s3 = createS3Storage(bucket, 'secret', {
+      send: async () => new Response(body, { status: 403 }),
+      maxAttempts: 1,
+    })
     const originals: AppError[] = []
-    const place = await maskedPlace(
+    const place = await openMaskedStorage(
       { name: 'offsite', place: bucket, encrypted: false },
       async () => s3,
       (error) => originals.push(error),
@@ -47,13 +50,13 @@ test.each(['NoSuchBucket', 'InvalidAccessKeyId', 'AccessDenied', 'SomethingElse'
   },
 )
 
-test('an SSH error of the destination is masked, and one of the node is not', async () => {
+test('masks SSH errors from the destination, but not from the node', async () => {
   const destination = { name: 'nas', place: ssh, encrypted: false }
   const refused = new AppError('ssh.authFailed', 'archivist@127.0.0.2 refused the key.', {
     details: { host: 'acme-nas' },
   })
   const error = await failure(
-    maskedPlace(
+    openMaskedStorage(
       destination,
       () => Promise.reject(refused),
       () => {},
@@ -62,25 +65,25 @@ test('an SSH error of the destination is masked, and one of the node is not', as
   expect(error?.code).toBe('ssh.authFailed')
   expect(JSON.stringify(error)).not.toMatch(PRIVATE)
 
-  const ofNode = new AppError('link.lost', 'node2 went away.')
+  const nodeError = new AppError('link.lost', 'node2 went away.')
   async function* data(): AsyncIterable<Uint8Array> {
     yield Buffer.from('a')
-    throw ofNode
+    throw nodeError
   }
-  const reader: Place = {
-    ...s3Place(bucket, 'secret', { send: () => Promise.reject(ofNode), tries: 1 }),
+  const reader: BackupStorage = {
+    ...createS3Storage(bucket, 'secret', { send: () => Promise.reject(nodeError), maxAttempts: 1 }),
     write: async (_, source) => void (await buffer(source)),
   }
-  const place = await maskedPlace(
+  const place = await openMaskedStorage(
     destination,
     async () => reader,
     () => {},
   )
-  await expect(place.write('a', data(), signal)).rejects.toBe(ofNode)
+  await expect(place.write('a', data(), signal)).rejects.toBe(nodeError)
 })
 
 test.each([bucket, ssh])(
-  'viewers and tokens for some clusters see no address of a $kind destination',
+  'hides the address of a $kind destination from viewers and cluster-scoped tokens',
   (place) => {
     const message =
       place.kind === 's3'

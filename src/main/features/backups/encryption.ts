@@ -1,47 +1,49 @@
-// Encrypts copies by the age format, as `age -d` reads them: in a thread of its own, since it costs some 10 s of CPU a gigabyte.
+// Encrypts backups in the age format, so `age -d` can read them. This runs in a worker thread because it takes
+// about 10 s of CPU time per gigabyte.
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
 import { Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
-import { threadFile } from '../../core/platform/threadFile.ts'
-import { Passage } from './packing.ts'
+import { resolveWorkerFile } from '../../core/platform/resolveWorkerFile.ts'
+import { StreamMonitor } from './compression.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 
 /**
- * Throws what `data` throws. @param refused makes the error for data that this passphrase does not open, or that is damaged
+ * Rethrows errors from `data`.
+ * @param toError creates the error for a wrong passphrase or damaged data
  */
-export async function* crypted(
-  way: 'encrypt' | 'decrypt',
+export async function* cryptStream(
+  direction: 'encrypt' | 'decrypt',
   data: Bytes,
   passphrase: string,
-  refused: (cause: unknown) => Error,
+  toError: (cause: unknown) => Error,
   signal: AbortSignal,
 ): Bytes {
   signal.throwIfAborted()
-  const thread = new Worker(threadFile('ageWorker', join(import.meta.dirname, 'ageWorker.ts')))
-  const ended = once(thread, 'exit').then(() => {
-    throw new Error('The thread that encrypts backups has ended.')
+  const thread = new Worker(resolveWorkerFile('ageWorker', join(import.meta.dirname, 'ageWorker.ts')))
+  const exited = once(thread, 'exit').then(() => {
+    throw new Error('The backup encryption thread exited.')
   })
-  const whileRunning = raceAgainst(ended)
+  const whileRunning = raceAgainst(exited)
   const stop = (): void => void thread.terminate()
   signal.addEventListener('abort', stop, { once: true })
-  const passage = new Passage()
-  const pieces = passage.over(data)
-  const own = async function* (): AsyncGenerator<Uint8Array> {
-    // A piece of a larger buffer would take all of that along.
-    for await (const piece of pieces)
-      yield piece.length === piece.buffer.byteLength ? piece : new Uint8Array(piece)
+  const monitor = new StreamMonitor()
+  const chunks = monitor.tap(data)
+  const copyChunks = async function* (): AsyncGenerator<Uint8Array> {
+    // Posting a view of a larger buffer would copy the whole buffer.
+    for await (const chunk of chunks)
+      yield chunk.length === chunk.buffer.byteLength ? chunk : new Uint8Array(chunk)
   }
-  const copied = own()
+  const copied = copyChunks()
   try {
-    const given = ReadableStream.from(copied)
-    thread.postMessage({ way, passphrase, data: given }, [given])
-    const answer = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
+    const input = ReadableStream.from(copied)
+    thread.postMessage({ way: direction, passphrase, data: input }, [input])
+    const response = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
       thread.once('message', resolve),
     )
-    const result = await whileRunning(answer)
+    const result = await whileRunning(response)
     if (typeof result === 'string') throw new Error(result)
     const reader = result.getReader()
     for (;;) {
@@ -51,11 +53,11 @@ export async function* crypted(
     }
   } catch (error) {
     signal.throwIfAborted()
-    throw passage.thrown === null ? refused(error) : passage.thrown.error
+    throw monitor.thrown === null ? toError(error) : monitor.thrown.error
   } finally {
     signal.removeEventListener('abort', stop)
     await thread.terminate()
-    // The thread no longer says that it wants no more.
+    // A terminated worker cannot cancel the stream, so it is closed here.
     copied.return(undefined).catch(() => {})
   }
 }

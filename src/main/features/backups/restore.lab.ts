@@ -1,4 +1,4 @@
-// Restores on a real swarm, judged by the rows and files that the running service sees.
+// Restores on a real swarm, verified by the rows and files that the running service sees.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { backupManifest, type DataSource } from '../../../shared/model/backup.ts
 import type { Operation } from '../../../shared/model/operation.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const WEB = 'registry.lab:5000/web:1.0'
 const POSTGRES = 'registry.lab:5000/postgres:15'
@@ -88,8 +88,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
   })
 
   async function succeed(action: ActionInput): Promise<Operation> {
-    const operation = await lab.ended(action, 240_000)
-    expect(operation.state, told(operation)).toBe('converged')
+    const operation = await lab.runToEnd(action, 240_000)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
     return operation
   }
 
@@ -200,7 +200,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     expect(containerOf(2, 'rs-high')).toBe(container)
     await expectRows(2, 'rs-high', 10)
 
-    // The remedy that the error names.
+    // Apply the fix that the error suggests.
     await succeed({ ...restore, into: newVolume })
     const mounts = ['--mount-rm', '/var/lib/postgresql', '--mount-add', `source=rs-rescued,target=${PGDATA}`]
     dockerOn(1, 'service', 'update', '-d', ...mounts, 'rs-high')
@@ -225,7 +225,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     const file = join(series, manifest().file)
     writeFileSync(file, readFileSync(file).fill(0, 100_000))
     for (const into of [inPlace, { kind: 'newVolume', volume: 'rs-partial', node: 'node3' }] as const)
-      expect((await lab.ended({ ...restore, into })).error?.code).toBe('backup.damaged')
+      expect((await lab.runToEnd({ ...restore, into })).error?.code).toBe('backup.damaged')
     expect(manifest().tested?.passed).toBe(false)
     expect(inTask(2, 'rs-damaged', 'cat /data/note')).toBe('later')
     expect([...volumesOn(2, 'rs-'), ...volumesOn(3, 'rs-')]).toEqual(['rs-damaged'])
@@ -239,7 +239,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     await addDestination(setup)
     await setup.close()
 
-    // The restore takes this container for a running backup, and waits for it before the swap.
+    // The restore mistakes this container for a running backup, and waits for it before the swap.
     const blocker = 'swarmdeck-backup-rs-blocker'
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)

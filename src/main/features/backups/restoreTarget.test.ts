@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { nodeOf } from '../../../testing/services/sceneFixture.ts'
-import { byVolume } from '../storage/serviceMounts.ts'
+import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import { groupByVolume } from '../storage/serviceMounts.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 
 const outcome = (result: string | AppError): string => (result instanceof AppError ? result.code : result)
@@ -15,7 +15,7 @@ describe('the volume that a backup of files belongs to', () => {
   }
   const recorded = { ...backup, mounts: [{ service: 'web', target: '/files' }] }
   const mounts = (targets: Record<string, string>) =>
-    byVolume(
+    groupByVolume(
       Object.entries(targets).map(([volume, target]) => ({
         volume,
         by: { id: 'web', name: 'web', stack: null, target, readOnly: false, options: {}, passwordMark: '' },
@@ -25,7 +25,12 @@ describe('the volume that a backup of files belongs to', () => {
     ['is the same volume while it is mounted', recorded, { files: '/other', next: '/files' }, 'files'],
     ['is the volume at the recorded target', recorded, { logs: '/logs', next: '/files' }, 'next'],
     ['is unknown if that target is gone', recorded, { logs: '/logs' }, 'input.invalid'],
-    ['is the only volume, if named after it', backup, { 'files-2': '/files' }, 'files-2'],
+    [
+      'is the only mounted volume if its name derives from the original',
+      backup,
+      { 'files-2': '/files' },
+      'files-2',
+    ],
     ['is unknown if the only volume may be unrelated', backup, { logs: '/logs' }, 'input.invalid'],
     ['is unknown among several', backup, { 'files-2': '/a', 'files-3': '/b' }, 'input.invalid'],
   ])('%s', (_, manifest, targets, expected) =>
@@ -49,7 +54,7 @@ describe('the node of a restore in place', () => {
     users: [{ constraints: [] }],
     taskNodeIds: new Set<string>(),
   }
-  const both = { held: [held('node2'), held('node3')], unreached: [] }
+  const both = { instances: [held('node2'), held('node3')], unreachable: [] }
   it('is where the service runs, not where the backup was made', () =>
     expect(findVolumeInUse(both, { ...usage, taskNodeIds: new Set(['id-node3']) }).node.hostname).toBe(
       'node3',
@@ -59,9 +64,9 @@ describe('the node of a restore in place', () => {
     expect(findVolumeInUse(both, { ...usage, users }).node.hostname).toBe('node3')
   })
   it('is not an outdated volume while the service runs on an unreachable node', () => {
-    const unreached = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
-    const scene = { held: [held('node2')], unreached }
-    expect(() => findVolumeInUse(scene, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
+    const unreachable = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
+    const context = { instances: [held('node2')], unreachable }
+    expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
       expect.objectContaining({ code: 'input.invalid' }),
     )
   })

@@ -1,16 +1,16 @@
-// Puts a loaded backup into a local volume by renaming the engine's folders, which takes no time and no disk space.
+// Puts a loaded backup into a local volume by renaming Docker's folders, which takes no time and no disk space.
 // The earlier data goes straight to its own volume. The staging volume never holds it, and is therefore always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { imageMeans } from '../apps/index.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { detectImageCapabilities } from '../apps/index.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import { scratchLabels, uninterruptibleLabel } from './scratch.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
 export const BEFORE_IS_UNUSED = 80
@@ -29,7 +29,7 @@ export const volumeScripts = {
     '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
     'exit 1',
   ].join('\n'),
-  /** A volume without its folder starts no task, so a swap that was interrupted between its renames can still be completed. */
+  /** No task can start on a volume whose folder is missing, so a swap interrupted between renames is safe to finish. */
   repair: [
     START,
     'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
@@ -42,8 +42,8 @@ export interface ScriptJob {
   readonly host: Host
   /** Must have a shell. */
   readonly image: string
-  readonly logins: RegistryLogins
-  /** The volume that errors name. */
+  readonly logins: RegistryAuthProvider
+  /** The volume name used in error messages. */
   readonly volume: string
 }
 
@@ -81,7 +81,7 @@ export function describeFileFailure({ status, output }: ScriptResult): string {
   return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
 }
 
-/** Runs a script as root in a container without network. Errors: `image.unresolved`, those of the engine. */
+/** Runs a script as root in a container without a network. Errors: `image.unresolved`, Docker API errors. */
 export async function runScript(
   { host, image, logins, volume }: ScriptJob,
   command: readonly [script: string, ...args: string[]],
@@ -100,16 +100,16 @@ export async function runScript(
     HostConfig: {
       NetworkMode: 'none',
       LogConfig: { Type: 'json-file' },
-      // The script needs the engine's own view of the files, also if containers have remapped users or SELinux labels.
+      // The script needs the daemon's view of the files, even with user namespace remapping or SELinux labels.
       UsernsMode: 'host',
       SecurityOpt: ['label=disable'],
       Mounts: mounts,
     },
   }
-  const running = runContainer(host, body, { about: `volume ${volume}`, what: '', logins }, signal)
+  const running = runContainer(host, body, { about: `volume ${volume}`, description: '', logins }, signal)
   for (;;) {
     const next = await running.next()
-    if (next.done === true) return { status: next.value.status, output: next.value.said }
+    if (next.done === true) return { status: next.value.status, output: next.value.output }
   }
 }
 
@@ -120,7 +120,7 @@ export interface SwapNames {
   readonly before: string | null
 }
 
-const inspected = z.object({ Mountpoint: text })
+const volumeRecord = z.object({ Mountpoint: text })
 
 /** No running container may use the volumes. */
 export async function runVolumeScript(
@@ -131,14 +131,14 @@ export async function runVolumeScript(
 ): Promise<ScriptResult> {
   const about = `volume ${staging}`
   const path = `/volumes/${encodeURIComponent(staging)}`
-  const raw = await askJson(await job.host.engine(signal), { path, about }, signal)
-  const { Mountpoint } = parseRecord(inspected, raw, about)
-  if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappable(target)
+  const raw = await requestJson(await job.host.engine(signal), { path, about }, signal)
+  const { Mountpoint } = parseRecord(volumeRecord, raw, about)
+  if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappableError(target)
   const mount = { Type: 'bind', Source: dirname(dirname(Mountpoint)), Target: '/volumes' }
   return runScript(job, [volumeScripts[script], mount.Target, staging, target, before ?? ''], [mount], signal)
 }
 
-export const notSwappable = (volume: string): AppError =>
+export const notSwappableError = (volume: string): AppError =>
   new AppError(
     'input.invalid',
     `${volume} is neither a plain local volume nor an NFS or CIFS share, so its data cannot be replaced in place.`,
@@ -152,8 +152,8 @@ export async function findImageWithShell(
   signal: AbortSignal,
 ): Promise<string | null> {
   for (const image of new Set(images)) {
-    const means = await imageMeans(engine, image, signal).catch(() => null)
-    if (means?.hasShell === true) return image
+    const capabilities = await detectImageCapabilities(engine, image, signal).catch(() => null)
+    if (capabilities?.hasShell === true) return image
   }
   return null
 }

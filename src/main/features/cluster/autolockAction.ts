@@ -1,13 +1,14 @@
-// Autolock on and off, and the key that goes with it. No operation ever holds the key: whoever may see it asks for it.
+// Turns autolock on or off and rotates the unlock key. Operations never contain the key, which is requested
+// separately by users who may see it.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { answers } from '../nodes/index.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { isAvailableManager } from '../nodes/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { changeSwarm, isAutolocked, readSwarm, unchanged } from './rawSwarm.ts'
 import type { ClusterTools } from './tools.ts'
 
@@ -15,56 +16,54 @@ export type AutolockAction = ActionOf<'swarm.autolock'>
 export type RotateUnlockKeyAction = ActionOf<'swarm.rotateUnlockKey'>
 type Tools = Pick<ClusterTools, 'connection' | 'unlockKeys'>
 
-/** POST /swarm/update, Spec.EncryptionConfig.AutoLockManagers; GET /swarm/unlockkey to keep the key, GET /nodes to forget it. */
 export async function setAutolock(
   engine: Engine,
   action: AutolockAction,
   { connection, unlockKeys }: Tools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const before = await changeSwarm(
     engine,
     ({ Spec }) => ({ ...Spec, EncryptionConfig: { ...Spec.EncryptionConfig, AutoLockManagers: action.on } }),
     {},
     signal,
   )
-  const was = isAutolocked(before)
-  // One that is kept from before opens nothing new: the new key comes first from now on, as when it is rotated.
-  const replaces = !was && unlockKeys.kept(before.ID) !== null
-  const told = action.on
+  const wasOn = isAutolocked(before)
+  // Turning autolock on generates a new key. As with a rotation, it replaces a previously saved key.
+  const replaces = !wasOn && unlockKeys.current(before.ID) !== null
+  const message = action.on
     ? action.keepKey || replaces
-      ? await keepKey(engine, unlockKeys, before.ID, signal)
+      ? await saveKey(engine, unlockKeys, before.ID, signal)
       : null
-    : await letGo(engine, unlockKeys, before.ID, signal)
+    : await releaseKey(engine, unlockKeys, before.ID, signal)
   const state = action.on ? 'on' : 'off'
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: {
       kind: 'nothing',
-      detail: was === action.on ? `Autolock was ${state} already` : `Autolock is ${state}`,
+      detail: wasOn === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
-    warnings: told === null ? [] : [told],
-    // Turning it on again makes a new key, which has to be shown or kept: an undo does neither.
-    undo: action.on && !was ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
+    warnings: message === null ? [] : [message],
+    // Turning autolock off cannot be undone, because that would generate a new key without showing or saving it.
+    undo: action.on && !wasOn ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }
 }
 
 /**
- * POST /swarm/update?rotateManagerUnlockKey=true; a kept key is replaced by the new one, and stays beside it while a manager
- * needs it (GET /nodes).
- * Errors: `engine.conflict` where autolock is off.
+ * If a key is saved, the new key replaces it. The old key is retained while an unreachable manager needs it.
+ * Throws `engine.conflict` if autolock is off.
  */
 export async function rotateUnlockKey(
   engine: Engine,
   action: RotateUnlockKeyAction,
   { connection, unlockKeys }: Tools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOff()
+): Promise<AcceptedAction> {
+  if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOffError()
   const before = await changeSwarm(engine, unchanged, { rotateManagerUnlockKey: 'true' }, signal)
   const replaced =
-    unlockKeys.kept(before.ID) === null ? null : await keepKey(engine, unlockKeys, before.ID, signal)
+    unlockKeys.current(before.ID) === null ? null : await saveKey(engine, unlockKeys, before.ID, signal)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: { kind: 'nothing', detail: 'The unlock key was rotated' },
@@ -74,60 +73,60 @@ export async function rotateUnlockKey(
   }
 }
 
-export const autolockOff = (): AppError =>
-  new AppError('engine.conflict', 'Autolock is off: there is no unlock key.', {
+export const autolockOffError = (): AppError =>
+  new AppError('engine.conflict', 'There is no unlock key because autolock is off.', {
     hint: 'Turn autolock on first.',
   })
 
-/** The names of the managers that do not answer: whatever is changed meanwhile, they come back with the key so far. */
-export const awayManagers = (nodes: readonly SwarmNode[]): string[] =>
-  nodes.filter((node) => node.manager !== null && !answers(node)).map(({ hostname }) => hostname)
+/** These managers miss any key change, so they still need the old key when they return. */
+export const unreachableManagers = (nodes: readonly SwarmNode[]): string[] =>
+  nodes.filter((node) => node.manager !== null && !isAvailableManager(node)).map(({ hostname }) => hostname)
 
-/** As in `node2 is away and still needs the key so far`. */
-export const stillNeedKey = (away: readonly string[]): string =>
-  `${listed(away)} ${away.length === 1 ? 'is away and still needs' : 'are away and still need'} the key so far`
+export const describeOldKeyUsers = (unreachable: readonly string[]): string =>
+  `${formatList(unreachable)} ${unreachable.length === 1 ? 'is unreachable and still needs' : 'are unreachable and still need'} the old key`
 
-/** A manager that is away comes back locked with the key so far. @returns why that has to stay; null where it need not */
-async function whyNeeded(engine: Engine, signal: AbortSignal): Promise<string | null> {
+/** Returns null if no manager needs the old key. */
+async function findReasonToKeepKey(engine: Engine, signal: AbortSignal): Promise<string | null> {
   try {
-    const away = awayManagers(await listNodes(engine, signal))
-    return away.length === 0 ? null : stillNeedKey(away)
+    const unreachable = unreachableManagers(await listNodes(engine, signal))
+    return unreachable.length === 0 ? null : describeOldKeyUsers(unreachable)
   } catch {
-    // The change is made by now, and a key too many does no harm.
-    return 'whether a manager needs it could not be read'
+    // The change has already been made, and keeping an extra key is harmless.
+    return 'Swarmdeck could not check whether a manager still needs it'
   }
 }
 
-async function letGo(
+async function releaseKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const why = await whyNeeded(engine, signal)
-  if (why !== null) return unlockKeys.kept(swarmId) === null ? null : `The unlock key is still kept: ${why}`
-  // Also where this program cannot open it, as the browser host what the desktop has sealed.
+  const reason = await findReasonToKeepKey(engine, signal)
+  if (reason !== null)
+    return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
+  // Delete it even if this process cannot decrypt it, such as a key saved by the desktop app in browser mode.
   await unlockKeys.retire(swarmId)
   return null
 }
 
-/** The change is made by now: a key that cannot be kept is a remark, not a failure. */
-async function keepKey(
+/** The change has already been made, so a failure to save the key is only a warning. */
+async function saveKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,
   signal: AbortSignal,
 ): Promise<string> {
   try {
-    const { persistent } = await unlockKeys.keep(swarmId, await readUnlockKey(engine, signal))
-    const told = persistent ? 'The unlock key is kept' : 'The unlock key is kept until Swarmdeck closes'
-    if (unlockKeys.all(swarmId).length < 2) return told
-    const why = await whyNeeded(engine, signal)
-    if (why !== null) return `${told}, and the one before: ${why}`
-    unlockKeys.settle(swarmId)
-    return told
+    const { persistent } = await unlockKeys.save(swarmId, await readUnlockKey(engine, signal))
+    const message = persistent ? 'The unlock key is saved' : 'The unlock key is saved until Swarmdeck closes'
+    if (unlockKeys.all(swarmId).length < 2) return message
+    const reason = await findReasonToKeepKey(engine, signal)
+    if (reason !== null) return `${message}, along with the previous one: ${reason}`
+    unlockKeys.clearFallbacks(swarmId)
+    return message
   } catch (error) {
-    const because = error instanceof AppError ? ` ${error.message}` : ''
-    return `The unlock key could not be kept.${because} Show it and put it in a safe place.`
+    const cause = error instanceof AppError ? ` ${error.message}` : ''
+    return `The unlock key could not be saved.${cause} View it on the Cluster page and store it somewhere safe.`
   }
 }

@@ -1,12 +1,12 @@
-// The backups kept here: listed, handed out, deleted. What is done with them is written to the audit log.
+// Lists, downloads and deletes Raft backups. Downloads and deletions are recorded in the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Backups } from './backups/backups.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { BackupKeys, UnlockKeys } from './backups/keptUnlockKeys.ts'
+import type { BackupKeys, UnlockKeys } from './backups/unlockKeyStore.ts'
 
-export interface BackupParts {
+export interface BackupHandlerDeps {
   readonly backups: Backups
   readonly backupKeys: Pick<BackupKeys, 'forget'>
   readonly clusters: Pick<Clusters, 'connection'>
@@ -14,17 +14,17 @@ export interface BackupParts {
   readonly audit: Pick<AuditLog, 'add'>
 }
 
-/** 256 KiB once it is base64; without padding in the middle, being a multiple of three. */
-const pieceBytes = 192 * 1024
+/** 256 KiB after base64 encoding. A multiple of three, so that only the last chunk has padding. */
+const CHUNK_BYTES = 192 * 1024
 
 export function backupHandlers(
-  parts: BackupParts,
+  deps: BackupHandlerDeps,
 ): Pick<Handlers['swarm'], 'backups' | 'readBackup' | 'removeBackup'> {
-  const { backups, backupKeys, clusters, unlockKeys } = parts
-  const record = ({ user: who, via }: Caller, what: string, about: Backup, text: string): void => {
-    const { connectionName, node: target, path: detail } = about
+  const { backups, backupKeys, clusters, unlockKeys } = deps
+  const record = ({ user: who, via }: Caller, what: string, backup: Backup, text: string): void => {
+    const { connectionName, node: target, path: detail } = backup
     const entry = { who, via, what, text, target, connectionName, connectionId: null, command: null, detail }
-    parts.audit.add({ ...entry, outcome: 'done' })
+    deps.audit.add({ ...entry, outcome: 'done' })
   }
   return {
     backups: async ({ connectionId }) => {
@@ -37,19 +37,19 @@ export function backupHandlers(
       )
     },
     readBackup: async function* ({ id }, { signal, caller }) {
-      const about = await backups.get(id)
-      record(caller, 'backup.read', about, 'handed out the copy of its Raft state')
+      const backup = await backups.get(id)
+      record(caller, 'backup.read', backup, 'downloaded the Raft state backup')
       for await (const bytes of backups.read(id, signal)) {
-        for (let at = 0; at < bytes.length; at += pieceBytes) {
-          yield Buffer.from(bytes.subarray(at, at + pieceBytes)).toString('base64')
+        for (let offset = 0; offset < bytes.length; offset += CHUNK_BYTES) {
+          yield Buffer.from(bytes.subarray(offset, offset + CHUNK_BYTES)).toString('base64')
         }
       }
     },
     removeBackup: async ({ id }, { caller }) => {
-      const about = await backups.get(id).catch(() => null)
+      const backup = await backups.get(id).catch(() => null)
       await backups.remove(id)
       backupKeys.forget(id)
-      if (about !== null) record(caller, 'backup.remove', about, 'deleted the copy of its Raft state')
+      if (backup !== null) record(caller, 'backup.remove', backup, 'deleted the Raft state backup')
     },
   }
 }

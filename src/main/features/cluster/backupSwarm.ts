@@ -1,36 +1,36 @@
-// Copying the Raft state of one manager: what keeps it from that, and what it takes.
+// Validates and starts the backup of one manager's Raft state.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
-import { guardBackup, meanwhile } from './backupGuard.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { runSteps } from '../../core/actions/steps.ts'
+import { assertCanBackUp, quorumWithout } from './backupGuard.ts'
 import { backupSteps } from './backupSteps.ts'
-import { inTurn, refuseSecond } from './oneBackup.ts'
+import { withBackupLock, assertNoBackupRunning } from './backupLock.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 import type { ClusterTools } from './tools.ts'
 
 export type BackupAction = ActionOf<'swarm.backup'>
 
-/** GET /nodes, /swarm, /swarm/unlockkey. Errors: as guardBackup and refuseSecond. What is done on the machine are the steps. */
+/** Throws the errors of `assertCanBackUp` and `assertNoBackupRunning`. Only the steps change the node. */
 export async function backUp(
   engine: Engine,
   action: BackupAction,
   tools: ClusterTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  // The way to a node is known once it was seen.
+): Promise<AcceptedAction> {
+  // Load the cluster state too, because node connections are derived from it.
   const [, node, nodes, swarm] = await Promise.all([
-    tools.picture(signal),
+    tools.clusterState(signal),
     getNode(engine, action.node, signal),
     listNodes(engine, signal),
     readSwarm(engine, signal),
   ])
-  refuseSecond(swarm.ID)
-  guardBackup(node, meanwhile(nodes, node.id), action.consent)
+  assertNoBackupRunning(swarm.ID)
+  assertCanBackUp(node, quorumWithout(nodes, node.id), action.consent)
   const autolock = isAutolocked(swarm)
-  // It comes back locked, and then this is needed at once. It is held here and nowhere else.
+  // The node restarts locked, so the key must be read first. It is held only in memory.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
   const { steps, closing, leftovers } = backupSteps(
     { node, swarmId: swarm.ID, autolock, key, consent: action.consent },
@@ -40,8 +40,8 @@ export async function backUp(
     target: { kind: 'node', id: node.id, name: node.hostname },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
-        inTurn(swarm.ID, node.hostname, () => takeSteps(steps, closing, around, ending)),
+      run: (stepTools, stopSignal) =>
+        withBackupLock(swarm.ID, node.hostname, () => runSteps(steps, closing, stepTools, stopSignal)),
     },
     warnings: [],
     undo: null,

@@ -1,152 +1,158 @@
-// A manager without quorum goes on alone, step by step. Under autolock its key is opened with the engine down, and locked
-// again whatever happens; one whose certificate has expired steps out of its swarm for it.
+// The steps that force a new cluster. With autolock, the node key is decrypted while Docker is stopped and is
+// always encrypted again. If the node certificate has expired, Docker is first restarted outside the swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import { EngineDown } from './raftState/engineDown.ts'
+import { OfflineJob } from './raftState/offlineJob.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { stoppable, type RaftMachine } from './raftState/look.ts'
-import { fitting, hostOf } from '../../core/state/savedAddresses.ts'
-import { unlockedKey } from './raftState/unlockedKey.ts'
-import type { Standing } from '../../core/docker/membership.ts'
+import { requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+import { adaptAddresses, hostOf } from '../../core/state/savedAddresses.ts'
+import { decryptNodeKey } from './raftState/decryptNodeKey.ts'
+import type { SwarmMembership } from '../../core/docker/membership.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Closing, Step } from '../../core/actions/steps.ts'
-import { orStopped, untilStanding } from './engineBack.ts'
-import { onlyManagerTitle, outsideDetail } from './forcingWords.ts'
+import type { StepsSummary, Step } from '../../core/actions/steps.ts'
+import { stopOnAbort, waitForMembership } from './restartChecks.ts'
+import { onlyManagerTitle, outsideSwarmDetail } from './journaledStepText.ts'
 import {
-  beginNewCluster,
-  oldAddressInWords,
-  othersInWords,
-  untilLeading,
-  type NewCluster,
+  startNewCluster,
+  describeOldAddressFix,
+  describeRejoinSteps,
+  waitForLeadership,
+  type NewClusterOptions,
 } from './newCluster.ts'
-import { lockedAgain } from './openedKey.ts'
-import type { Survivor } from './survivor.ts'
+import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
+import type { SurvivingManager } from './survivingManager.ts'
 
-/** Without a quorum an engine takes half a minute until it answers at all. */
-const startMs = 3 * 60_000
+/** Without quorum, Docker takes about 30 s to respond at all. */
+const START_TIMEOUT_MS = 3 * 60_000
 
-/** Where it listens, and what it tells the others: as before, unless another address is asked for. */
+/** Keeps the previous listen and advertise addresses unless another one is requested. */
 export function addressesOf(
-  { standing, machine }: Pick<Survivor, 'standing' | 'machine'>,
-  asked: string | undefined,
-): Pick<NewCluster, 'advertise' | 'listen' | 'dataPath'> {
+  { standing, machine }: Pick<SurvivingManager, 'standing' | 'machine'>,
+  requested: string | undefined,
+): Pick<NewClusterOptions, 'advertise' | 'listen' | 'dataPath'> {
   const saved = machine?.saved ?? { listen: '', advertise: '', dataPath: '' }
-  const advertise = asked ?? (saved.advertise || standing.nodeAddress)
-  return { ...fitting(saved, machine?.addresses ?? [], advertise), advertise }
+  const advertise = requested ?? (saved.advertise || standing.nodeAddress)
+  return { ...adaptAddresses(saved, machine?.addresses ?? [], advertise), advertise }
 }
 
 export function forceNewSteps(
-  { survivor, advertise: asked }: { readonly survivor: Survivor; readonly advertise: string | undefined },
+  {
+    survivor,
+    advertise: requested,
+  }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
   { connectedHost }: Pick<ActionTools, 'connectedHost'>,
-): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
+): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { standing, machine, key, outside } = survivor
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
-  const down = new EngineDown(name, shell)
-  const addresses = addressesOf(survivor, asked)
-  let isReady = false
-  let leads = false
+  const job = new OfflineJob(name, shell)
+  const addresses = addressesOf(survivor, requested)
+  let isPrepared = false
+  let isLeader = false
 
-  const ready: Step = {
+  const prepare: Step = {
     title:
       key === null
-        ? `Start the engine of ${name} in no swarm: its certificate has expired`
-        : `Open the key of ${name} with the unlock key`,
-    async *take(tools, signal) {
-      const { rootDir, service } = stopping(machine, name)
+        ? `Restart Docker on ${name} outside the swarm (expired certificate)`
+        : `Decrypt the node key on ${name}`,
+    async *run(tools, signal) {
+      const { rootDir, service } = getJobTarget(machine, name)
       if (key !== null) {
-        const place = await down.place(rootDir, signal)
-        const locked = await place.run(`cat ${keyIn(rootDir)}`, signal)
-        await place.write('new.key', unlockedKey(locked, key), signal)
+        const workDir = await job.getWorkDir(rootDir, signal)
+        const locked = await workDir.run(`cat ${quotedKeyPath(rootDir)}`, signal)
+        await workDir.write('new.key', decryptNodeKey(locked, key), signal)
       }
-      yield* down.begin({ rootDir, service, ...changes.ready({ locked: key !== null, outside }) }, signal)
-      const reached = yield* down.follow('trying', signal)
+      yield* job.start({ rootDir, service, ...changes.ready({ locked: key !== null, outside }) }, signal)
+      const reached = yield* job.waitForPhase('trying', signal)
       if (reached.kind === 'running') {
         if (reached.error !== null) throw reached.error
         return { state: 'stopped' }
       }
-      isReady = true
+      isPrepared = true
       const engine = (each: AbortSignal) => tools.engine(each)
-      const isUp = ({ manager, state }: Standing): boolean =>
+      const isUp = ({ manager, state }: SwarmMembership): boolean =>
         outside ? state === 'inactive' : manager && state !== 'locked'
-      yield* untilStanding(isUp, { engine, name, key: '', signal, limitMs: startMs })
+      yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
       return {
         state: 'done',
-        detail: outside ? outsideDetail : 'The engine runs with it; swarm locks it again',
+        detail: outside
+          ? outsideSwarmDetail
+          : 'Docker is running with the decrypted key; Swarm will encrypt it again',
       }
     },
   }
   const force: Step = {
     title: onlyManagerTitle(name),
-    async *take(tools, signal) {
+    async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
-      if (isReady) {
-        // Before, not after: once it leads, swarm locks the key itself, and the machine must not do so with the old one.
-        const kept = yield* down.keep(signal)
-        if (kept.kind === 'running') {
-          isReady = false
-          if (kept.error !== null) throw kept.error
+      if (isPrepared) {
+        // Commit first. Once the node is the leader, Swarm encrypts the key, and a rollback must not restore the old one.
+        const committed = yield* job.commit(signal)
+        if (committed.kind === 'running') {
+          isPrepared = false
+          if (committed.error !== null) throw committed.error
           return { state: 'stopped' }
         }
       }
-      yield* beginNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
-      leads = true
-      return { state: 'done', detail: `It leads; the others reach it at ${addresses.advertise}` }
+      yield* startNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
+      isLeader = true
+      return { state: 'done', detail: `The node is the leader and advertises ${addresses.advertise}` }
     },
   }
   const list: Step = {
-    title: 'Wait until its nodes and services are listed',
-    async *take(tools, signal) {
+    title: 'Wait for the node and service lists',
+    async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
-      const { others, services, known: told } = yield* untilLeading({ name, engine }, signal)
+      const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
       const { advertise } = addresses
       const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress
-      const words = othersInWords(others, { known, expired: outside, join: advertise })
-      yield { detail: 'They are listed', log: [...words, ...oldAddressInWords(name, told, advertise)] }
+      const instructions = describeRejoinSteps(others, { known, expired: outside, join: advertise })
+      yield {
+        detail: 'Nodes and services are available',
+        log: [...instructions, ...describeOldAddressFix(name, raftAddress, advertise)],
+      }
       return { state: 'done', detail: `${services} services, ${others.length} other nodes` }
     },
   }
-  const settle: Step = {
-    title: key === null ? 'Leave the machine tidy' : 'Lock the key again',
+  const cleanUp: Step = {
+    title: key === null ? 'Clean up' : 'Encrypt the node key again',
     always: true,
-    async *take(_, signal) {
-      const { rootDir, service } = stopping(machine, name)
-      if (leads && key !== null) yield* lockedAgain(shell, rootDir, name, signal)
-      else if (!leads && (isReady || down.unsettled)) {
-        yield* down.takeBack({ rootDir, service, ...changes.unready }, signal)
-        isReady = false
+    async *run(_, signal) {
+      const { rootDir, service } = getJobTarget(machine, name)
+      if (isLeader && key !== null) yield* waitForKeyEncryption(shell, rootDir, name, signal)
+      else if (!isLeader && (isPrepared || job.isPending)) {
+        yield* job.rollBack({ rootDir, service, ...changes.unready }, signal)
+        isPrepared = false
       }
-      yield* down.close(signal)
-      if (!leads) return { state: 'done', detail: 'As it was before' }
-      return { state: 'done', detail: key === null ? 'Nothing is left there' : 'Swarm did' }
+      yield* job.close(signal)
+      if (!isLeader) return { state: 'done', detail: 'The node is back in its previous state' }
+      return { state: 'done', detail: key === null ? 'Temporary files deleted' : 'Encrypted by Swarm' }
     },
   }
-  const steps = key === null && !outside ? [force, list] : [ready, force, list, settle]
+  const steps = key === null && !outside ? [force, list] : [prepare, force, list, cleanUp]
   return {
     steps: steps.map((step) => ({
       ...step,
-      take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
+      run: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
-    leftovers: () => down.leftovers,
+    leftovers: () => job.leftovers,
     closing: {
-      done: () => `${name} leads a new cluster with all it knew`,
-      standing: () => {
-        const before = outside
-          ? `${name} is as it was before`
-          : `${name} is still a manager without a majority`
-        return down.unsettledInWords ?? (leads ? `${name} leads a new cluster` : before)
+      done: () => `${name} is the leader of a new cluster with its existing swarm state`,
+      describeState: () => {
+        const before = outside ? `${name} is unchanged` : `${name} is still a manager without quorum`
+        return job.pendingMessage ?? (isLeader ? `${name} is the leader of a new cluster` : before)
       },
     },
   }
 }
 
-const keyIn = (rootDir: string): string =>
+const quotedKeyPath = (rootDir: string): string =>
   `'${rootDir.replaceAll("'", `'\\''`)}/swarm/certificates/swarm-node.key'`
 
-function stopping(
+function getJobTarget(
   machine: RaftMachine | null,
   name: string,
-): { rootDir: string; service: ReturnType<typeof stoppable> } {
-  if (machine === null) throw new AppError('host.noShell', `Nothing can be run on ${name}.`)
-  return { rootDir: machine.rootDir, service: stoppable(machine, name) }
+): { rootDir: string; service: ReturnType<typeof requireDockerService> } {
+  if (machine === null) throw new AppError('host.noShell', `Swarmdeck has no shell access to ${name}.`)
+  return { rootDir: machine.rootDir, service: requireDockerService(machine, name) }
 }

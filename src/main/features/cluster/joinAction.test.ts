@@ -1,7 +1,6 @@
-// Joining a swarm with the connected engine: what is sent, what is refused, and that no machine is left trying.
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { follow, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
+import { follow, createTestSwarm, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
 import { tokens } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -14,10 +13,10 @@ const join: ActionInput = {
 }
 
 describe('joining a swarm', () => {
-  it('is done when the engine says so, as what the token makes of it', async () => {
-    const on = await made({ state: 'inactive' })
-    const accepted = await run(on, join)
-    expect(on.postsTo('/swarm/join')[0]?.body).toMatchObject({
+  it('joins in the role that the token grants', async () => {
+    const swarm = await createTestSwarm({ state: 'inactive' })
+    const accepted = await run(swarm, join)
+    expect(swarm.postsTo('/swarm/join')[0]?.body).toMatchObject({
       RemoteAddrs: ['10.0.0.1:2377'],
       JoinToken: tokens.Worker,
     })
@@ -37,43 +36,46 @@ describe('joining a swarm', () => {
       'rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp 10.0.0.1:2377: connect: connection refused"',
       'docker.unreachable',
     ],
-  ])('is refused with %i %s as %s', async (status, message, code) => {
-    const on = await made({
+  ])('maps %i %s to %s', async (status, message, code) => {
+    const swarm = await createTestSwarm({
       state: 'inactive',
       intercept: ({ path }) => (path === '/swarm/join' ? { status, body: { message } } : undefined),
     })
-    await expect(run(on, join)).rejects.toMatchObject({ code })
-    expect(on.state).toBe('inactive')
+    await expect(run(swarm, join)).rejects.toMatchObject({ code })
+    expect(swarm.state).toBe('inactive')
   })
 
-  it('leaves no machine behind that goes on trying after a refusal', async () => {
-    const on = await made({ state: 'inactive' })
-    on.intercept = ({ path }) => {
+  it('rolls back after a failed join', async () => {
+    const swarm = await createTestSwarm({ state: 'inactive' })
+    swarm.intercept = ({ path }) => {
       if (path !== '/swarm/join') return undefined
-      on.state = 'error'
+      swarm.state = 'error'
       return { status: 500, body: { message: 'manager stopped: something' } }
     }
-    await expect(run(on, join)).rejects.toMatchObject({ code: 'engine.failed' })
-    expect(on.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
-    expect(on.state).toBe('inactive')
+    await expect(run(swarm, join)).rejects.toMatchObject({ code: 'engine.failed' })
+    expect(swarm.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
+    expect(swarm.state).toBe('inactive')
   })
 
-  it.each(['active', 'locked', 'error'] as const)('is refused on an engine that is %s', async (state) => {
-    const on = await made({ state })
-    await expect(run(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
-    await expect(preview(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
+  it.each(['active', 'locked', 'error'] as const)('is rejected on a node that is %s', async (state) => {
+    const swarm = await createTestSwarm({ state })
+    await expect(run(swarm, join)).rejects.toMatchObject({ code: 'swarm.already' })
+    await expect(preview(swarm, join)).rejects.toMatchObject({ code: 'swarm.already' })
   })
 
-  it('is refused with a shortened token, before anything is sent', async () => {
-    const on = await made({ state: 'inactive' })
+  it('rejects a masked token before sending anything', async () => {
+    const swarm = await createTestSwarm({ state: 'inactive' })
     const shortened: ActionInput = { ...join, joinToken: 'SWMTKN-1-…' }
-    await expect(run(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
-    await expect(preview(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
-    expect(on.postsTo('/swarm/join')).toEqual([])
+    await expect(run(swarm, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
+    await expect(preview(swarm, shortened)).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'joinToken',
+    })
+    expect(swarm.postsTo('/swarm/join')).toEqual([])
   })
 
-  describe('that takes longer than the engine answers', () => {
-    const goesOn = {
+  describe('when Docker continues in the background', () => {
+    const backgroundJoinResponse = {
       status: 503,
       body: {
         message:
@@ -81,19 +83,19 @@ describe('joining a swarm', () => {
       },
     }
     const slow = async () => {
-      const on = await made({ state: 'inactive' })
-      on.intercept = ({ path }) => {
+      const swarm = await createTestSwarm({ state: 'inactive' })
+      swarm.intercept = ({ path }) => {
         if (path !== '/swarm/join') return undefined
-        on.state = 'pending'
-        return goesOn
+        swarm.state = 'pending'
+        return backgroundJoinResponse
       }
-      return { on, accepted: await run(on, join) }
+      return { on: swarm, accepted: await run(swarm, join) }
     }
 
-    it('is followed until it is in', async () => {
-      const { on, accepted } = await slow()
-      setTimeout(() => Object.assign(on, { state: 'active', manager: true }), 100)
-      const seen = await follow(on, accepted)
+    it('waits until the node has joined', async () => {
+      const { on: swarm, accepted } = await slow()
+      setTimeout(() => Object.assign(swarm, { state: 'active', manager: true }), 100)
+      const seen = await follow(swarm, accepted)
       expect(seen[0]).toMatchObject({ state: 'running', steps: [{ state: 'running' }] })
       expect(seen.at(-1)).toMatchObject({
         state: 'converged',
@@ -102,35 +104,35 @@ describe('joining a swarm', () => {
       })
     })
 
-    it('is given up and taken back where no manager answers', async () => {
-      const { on, accepted } = await slow()
-      const began = Date.now()
-      // Only the clock: the requests are real.
-      setTimeout(() => vi.setSystemTime(began + 61_000), 50)
-      await expect(follow(on, accepted)).rejects.toMatchObject({
+    it('times out and rolls back if no manager responds', async () => {
+      const { on: swarm, accepted } = await slow()
+      const startedAt = Date.now()
+      // Only the clock is faked. The requests are real.
+      setTimeout(() => vi.setSystemTime(startedAt + 61_000), 50)
+      await expect(follow(swarm, accepted)).rejects.toMatchObject({
         code: 'docker.unreachable',
         message:
-          'node1 got no answer from 10.0.0.1:2377. The attempt was taken back: the machine is in no swarm.',
+          'node1 got no response from 10.0.0.1:2377. The attempt was rolled back, and the node is not in a swarm.',
       })
-      expect(on.state).toBe('inactive')
+      expect(swarm.state).toBe('inactive')
     })
 
-    it('ends with the engine’s reason where it gives up', async () => {
-      const { on, accepted } = await slow()
-      Object.assign(on, { state: 'error', error: 'remote CA does not match fingerprint' })
-      await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
-      expect(on.state).toBe('inactive')
+    it('fails with the error that Docker reports', async () => {
+      const { on: swarm, accepted } = await slow()
+      Object.assign(swarm, { state: 'error', error: 'remote CA does not match fingerprint' })
+      await expect(follow(swarm, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
+      expect(swarm.state).toBe('inactive')
     })
 
-    it('is taken back when it is stopped', async () => {
-      const { on, accepted } = await slow()
-      const ending = new AbortController()
-      setTimeout(() => ending.abort(), 100)
-      expect((await follow(on, accepted, ending.signal)).at(-1)).toMatchObject({
+    it('rolls back when stopped', async () => {
+      const { on: swarm, accepted } = await slow()
+      const controller = new AbortController()
+      setTimeout(() => controller.abort(), 100)
+      expect((await follow(swarm, accepted, controller.signal)).at(-1)).toMatchObject({
         state: 'stopped',
-        detail: 'Stopped: the machine is in no swarm, as before',
+        detail: 'Stopped; the node did not join the swarm',
       })
-      expect(on.state).toBe('inactive')
+      expect(swarm.state).toBe('inactive')
     })
   })
 })

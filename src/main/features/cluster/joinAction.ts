@@ -1,144 +1,146 @@
-// Joining a swarm with the connected engine. The engine may need longer than it takes to answer; then it is followed,
-// and an attempt that leads nowhere is taken back, so that no machine is left half in.
+// Joins the connected node to a swarm. Docker may keep trying after it responds, so the join is monitored. A
+// failed attempt is rolled back, so that the node is never left partially joined.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import {
-  askToJoin,
+  requestJoin,
   leaveSwarm,
-  notJoined,
-  readStanding,
-  type Standing,
+  createJoinTimeoutError,
+  readMembership,
+  type SwarmMembership,
 } from '../../core/docker/membership.ts'
-import { joinError } from '../../core/docker/membershipError.ts'
-import type { Accepted, StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import { toJoinError } from '../../core/docker/membershipError.ts'
+import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { wholeSecret, withoutSecrets } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted, withoutSecrets } from '../../core/docker/redactSecrets.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export type JoinAction = ActionOf<'swarm.join'>
 
-/** How long an engine that goes on by itself is followed; milliseconds. */
-const patienceMs = 60_000
-const lookEveryMs = 1000
-const cleanUpMs = 15_000
+const JOIN_TIMEOUT_MS = 60_000
+const POLL_INTERVAL_MS = 1000
+const ROLLBACK_TIMEOUT_MS = 15_000
 
-/**
- * POST /swarm/join. What is refused leaves the machine as it was.
- * Errors: `swarm.already`, `swarm.tokenRefused`, `docker.unreachable`.
- */
-export async function joinWith(
+/** Throws `swarm.already`, `swarm.tokenRefused` or `docker.unreachable`, and leaves the node unchanged. */
+export async function runJoin(
   engine: Engine,
   action: JoinAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
-  wholeSecret(action.joinToken, 'joinToken')
-  const before = await readStanding(engine, signal)
-  if (before.state !== 'inactive') throw inOne(before)
+): Promise<AcceptedAction> {
+  assertNotRedacted(action.joinToken, 'joinToken')
+  const before = await readMembership(engine, signal)
+  if (before.state !== 'inactive') throw alreadyInSwarmError(before)
   let joined: boolean
   try {
-    joined = await askToJoin(engine, action, signal)
+    joined = await requestJoin(engine, action, signal)
   } catch (error) {
-    await takeBack(engine)
+    await rollBack(engine)
     throw error
   }
-  const after = await readStanding(engine, signal)
+  const after = await readMembership(engine, signal)
   return {
     target: { kind: 'cluster', id: after.swarmId, name: connection.name },
     follow:
       joined && after.state === 'active'
-        ? { kind: 'nothing', detail: memberInWords(after) }
-        : { kind: 'steps', run: (tools, ending) => untilJoined(tools, action.remoteAddrs, ending) },
+        ? { kind: 'nothing', detail: describeMembership(after) }
+        : { kind: 'steps', run: (tools, stopSignal) => waitForJoin(tools, action.remoteAddrs, stopSignal) },
     warnings: [],
     undo: null,
     action,
   }
 }
 
-/** Why an engine can neither join nor make a swarm. */
-export function inOne({ name, state, manager, managers }: Standing): AppError {
-  if (state !== 'pending' || manager) return new AppError('swarm.already', `${name} is in a swarm already.`)
-  const at = managers.map(({ address }) => address).filter((address) => address !== '')
+export function alreadyInSwarmError({ name, state, manager, managers }: SwarmMembership): AppError {
+  if (state !== 'pending' || manager) return new AppError('swarm.already', `${name} is already in a swarm.`)
+  const addresses = managers.map(({ address }) => address).filter((address) => address !== '')
   return new AppError(
     'swarm.already',
-    `${name} is still trying to join ${at.length === 0 ? 'a swarm' : `the swarm at ${at.join(', ')}`}.`,
-    { hint: 'Wait for it, or let it leave to give that up.' },
+    `${name} is still trying to join ${addresses.length === 0 ? 'a swarm' : `the swarm at ${addresses.join(', ')}`}.`,
+    { hint: 'Wait for the join to finish, or leave the swarm to cancel it.' },
   )
 }
 
-const memberInWords = ({ name, manager }: Standing): string =>
+const describeMembership = ({ name, manager }: SwarmMembership): string =>
   `${name} is a ${manager ? 'manager' : 'worker'} of the swarm`
 
-type Look =
+type JoinStatus =
   | { readonly kind: 'in'; readonly detail: string }
   | { readonly kind: 'out'; readonly error: AppError }
   | { readonly kind: 'waiting'; readonly detail: string }
 
-const trying = 'The engine goes on trying by itself'
+const retryingDetail = 'Docker is still trying to join'
 
-/** @param late it has been tried for long enough */
-function judge(standing: Standing, managers: readonly string[], late: boolean): Look {
-  const { state, nodeId, name, error } = standing
-  if (state === 'active' && nodeId !== null) return { kind: 'in', detail: memberInWords(standing) }
+function evaluateJoin(
+  membership: SwarmMembership,
+  managers: readonly string[],
+  isTimedOut: boolean,
+): JoinStatus {
+  const { state, nodeId, name, error } = membership
+  if (state === 'active' && nodeId !== null) return { kind: 'in', detail: describeMembership(membership) }
   if (state !== 'pending') {
-    return { kind: 'out', error: joinError(error || 'the engine gave up without a reason', managers) }
+    return {
+      kind: 'out',
+      error: toJoinError(error || 'Docker stopped trying without giving a reason', managers),
+    }
   }
-  if (!late) return { kind: 'waiting', detail: error === '' ? trying : `The engine says: ${error}` }
-  if (error !== '') return { kind: 'out', error: notJoined(standing, patienceMs) }
+  if (!isTimedOut)
+    return { kind: 'waiting', detail: error === '' ? retryingDetail : `Docker reports: ${error}` }
+  if (error !== '') return { kind: 'out', error: createJoinTimeoutError(membership, JOIN_TIMEOUT_MS) }
   return {
     kind: 'out',
-    error: new AppError('docker.unreachable', `${name} got no answer from ${managers.join(', ')}.`, {
-      hint: 'Check the address, and that 2377/tcp is open there for this machine.',
+    error: new AppError('docker.unreachable', `${name} got no response from ${managers.join(', ')}.`, {
+      hint: 'Check the address, and that this node can reach it on port 2377/tcp.',
     }),
   }
 }
 
-export async function* untilJoined(
+export async function* waitForJoin(
   tools: Pick<StepTools, 'engine'>,
   managers: readonly string[],
   signal: AbortSignal,
-): AsyncGenerator<StepSighting> {
-  const deadline = Date.now() + patienceMs
+): AsyncGenerator<StepStatus> {
+  const deadline = Date.now() + JOIN_TIMEOUT_MS
   const title = `Join the swarm at ${managers.join(', ')}`
-  const sighting = (state: 'running' | 'converged' | 'stopped', detail: string): StepSighting => {
+  const toStatus = (state: 'running' | 'converged' | 'stopped', detail: string): StepStatus => {
     const step = { running: 'running', converged: 'done', stopped: 'skipped' } as const
-    const log = state === 'running' && detail !== trying ? [] : [detail]
+    const log = state === 'running' && detail !== retryingDetail ? [] : [detail]
     return { state, progress: null, detail, log, steps: [{ title, state: step[state], detail }] }
   }
   let engine: Engine | null = null
-  yield sighting('running', trying)
+  yield toStatus('running', retryingDetail)
   while (!signal.aborted) {
-    const late = Date.now() > deadline
-    let look: Look
+    const isTimedOut = Date.now() > deadline
+    let result: JoinStatus
     try {
       engine = await tools.engine(signal)
-      look = judge(await readStanding(engine, signal), managers, late)
+      result = evaluateJoin(await readMembership(engine, signal), managers, isTimedOut)
     } catch (error) {
       if (signal.aborted) break
-      // The link is away: the engine goes on all the same.
-      if (late) throw error
-      look = { kind: 'waiting', detail: 'The engine cannot be asked at the moment' }
+      // Docker keeps trying even while the connection is down.
+      if (isTimedOut) throw error
+      result = { kind: 'waiting', detail: 'Docker is not responding' }
     }
-    if (look.kind === 'out') throw (await takeBack(engine)) ? tookBack(look.error) : look.error
-    yield sighting(look.kind === 'in' ? 'converged' : 'running', look.detail)
-    if (look.kind === 'in') return
-    await pause(lookEveryMs, signal)
+    if (result.kind === 'out') throw (await rollBack(engine)) ? withRollbackNote(result.error) : result.error
+    yield toStatus(result.kind === 'in' ? 'converged' : 'running', result.detail)
+    if (result.kind === 'in') return
+    await pause(POLL_INTERVAL_MS, signal)
   }
-  yield sighting(
+  yield toStatus(
     'stopped',
-    (await takeBack(engine))
-      ? 'Stopped: the machine is in no swarm, as before'
-      : 'Stopped; the engine may go on trying',
+    (await rollBack(engine))
+      ? 'Stopped; the node did not join the swarm'
+      : 'Stopped; Docker may still be trying to join',
   )
 }
 
-/** A machine that was in no swarm is in none again, where it can be told so. @returns whether it is */
-async function takeBack(engine: Engine | null): Promise<boolean> {
+/** Cancels a pending join. Returns true if the node is now outside any swarm. */
+async function rollBack(engine: Engine | null): Promise<boolean> {
   if (engine === null) return false
-  const signal = AbortSignal.timeout(cleanUpMs)
+  const signal = AbortSignal.timeout(ROLLBACK_TIMEOUT_MS)
   try {
-    const { state } = await readStanding(engine, signal)
+    const { state } = await readMembership(engine, signal)
     if (state === 'active') return false
     if (state !== 'inactive') await leaveSwarm(engine, { force: true }, signal)
     return true
@@ -147,8 +149,10 @@ async function takeBack(engine: Engine | null): Promise<boolean> {
   }
 }
 
-function tookBack(error: AppError): unknown {
+function withRollbackNote(error: AppError): unknown {
   const { code, message, hint, details } = error
-  const told = `${message} The attempt was taken back: the machine is in no swarm.`
-  return withoutSecrets(new AppError(code, told, { hint, ...(details === undefined ? {} : { details }) }))
+  const fullMessage = `${message} The attempt was rolled back, and the node is not in a swarm.`
+  return withoutSecrets(
+    new AppError(code, fullMessage, { hint, ...(details === undefined ? {} : { details }) }),
+  )
 }

@@ -1,27 +1,25 @@
-// Taking the connected engine out of its swarm. Managers are guarded: what ends the swarm or its quorum needs force.
+// Makes the connected node leave its swarm. A manager needs `force`, since it may take the quorum or swarm with it.
 import { majority } from '../../../shared/swarm/majority.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { leaveSwarm, readStanding, type Standing } from '../../core/docker/membership.ts'
+import { leaveSwarm, readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { answers, forcible } from '../nodes/index.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { isAvailableManager, forcible } from '../nodes/index.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** Leaving takes an engine a second or two; milliseconds. */
-const leaveMs = 25_000
+/** Leaving normally takes a second or two. */
+const LEAVE_TIMEOUT_MS = 25_000
 
 export type LeaveAction = ActionOf<'swarm.leave'>
 
-/** What the swarm has left once a manager has gone. */
-export type Loss =
-  /** No manager to lose. */
+export type LeaveImpact =
   | { readonly kind: 'worker' }
-  /** It ends the swarm. */
+  /** The last manager leaves, which deletes the swarm. */
   | { readonly kind: 'swarm'; readonly workers: number }
-  /** `left` of `managers` answer then, and `needed` are needed; without quorum nothing can be changed. */
+  /** Afterward, `left` of `managers` are reachable, and quorum requires `needed`. */
   | {
       readonly kind: 'manager'
       readonly quorum: boolean
@@ -29,89 +27,91 @@ export type Loss =
       readonly managers: number
       readonly needed: number
     }
-  /** It cannot be told: the manager is locked, or nobody leads. */
+  /** The manager is locked or the swarm has no leader. */
   | { readonly kind: 'unknown' }
 
-/** Whether too few managers answer afterwards to decide anything. */
-export const losesQuorum = (loss: Loss): boolean => loss.kind === 'manager' && !loss.quorum
+export const losesQuorum = (impact: LeaveImpact): boolean => impact.kind === 'manager' && !impact.quorum
 
-/** Whether a screen asks for the name: the swarm ends, may end for all that can be told, or loses its quorum. */
-export const wantsName = (loss: Loss): boolean =>
-  loss.kind === 'swarm' || loss.kind === 'unknown' || losesQuorum(loss)
+export const requiresTypedName = (impact: LeaveImpact): boolean =>
+  impact.kind === 'swarm' || impact.kind === 'unknown' || losesQuorum(impact)
 
-/** Managers that leave without being demoted stay in the count. GET /nodes on a manager. */
-export async function lossOf(engine: Engine, standing: Standing, signal: AbortSignal): Promise<Loss> {
-  if (standing.state === 'locked') return { kind: 'unknown' }
-  if (!standing.manager) return { kind: 'worker' }
+/** A manager that leaves without being demoted still counts toward the total. */
+export async function readLeaveImpact(
+  engine: Engine,
+  membership: SwarmMembership,
+  signal: AbortSignal,
+): Promise<LeaveImpact> {
+  if (membership.state === 'locked') return { kind: 'unknown' }
+  if (!membership.manager) return { kind: 'worker' }
   try {
-    return lossAmong(await listNodes(engine, signal), standing.nodeId)
+    return computeLeaveImpact(await listNodes(engine, signal), membership.nodeId)
   } catch (error) {
     if (error instanceof AppError && error.code.startsWith('swarm.')) return { kind: 'unknown' }
     throw error
   }
 }
 
-export function lossAmong(nodes: readonly SwarmNode[], leaving: string | null): Loss {
-  // Not by its role: one that was promoted while it was down has that, and decides nothing.
+export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string | null): LeaveImpact {
+  // Do not filter by role. A node promoted while down has the manager role but is not a Raft member.
   const managers = nodes.filter(({ manager }) => manager !== null)
   const others = managers.filter(({ id }) => id !== leaving)
   if (others.length === 0) return { kind: 'swarm', workers: nodes.length - managers.length }
-  const left = others.filter(answers).length
+  const left = others.filter(isAvailableManager).length
   const needed = majority(managers.length)
   return { kind: 'manager', quorum: left >= needed, left, managers: managers.length, needed }
 }
 
 /**
- * POST /swarm/leave. The swarm goes on listing the node, as down.
- * Errors: `swarm.none`, and without `force` `swarm.lastManager`, `swarm.quorumAtRisk`, `swarm.locked`; from a screen
- * `input.invalid` where the swarm may end or loses its quorum and the name was not typed.
+ * The swarm keeps listing the node as down. Throws `swarm.none`, and without `force`, `swarm.lastManager`,
+ * `swarm.quorumAtRisk` or `swarm.locked`. UI callers get `input.invalid` if a required name was not typed.
  */
-export async function leaveWith(
+export async function runLeave(
   engine: Engine,
   action: LeaveAction,
   {
     connection,
     caller,
     unlockKeys,
-    elsewhere,
-  }: Pick<ClusterTools, 'connection' | 'caller' | 'unlockKeys' | 'elsewhere'>,
+    otherConnections,
+  }: Pick<ClusterTools, 'connection' | 'caller' | 'unlockKeys' | 'otherConnections'>,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const standing = await readStanding(engine, signal)
-  if (standing.state === 'inactive') throw inNone(standing)
-  const loss = await lossOf(engine, standing, signal)
-  if (!action.force) guard(standing, loss)
-  // A script has no dialog: its `force` says it all. What a screen was shown may have changed since.
-  if (wantsName(loss) && caller.via !== 'rest') guardName(standing, loss, action, connection.name)
-  await leaveInTime(engine, action.force, standing, signal)
-  const { swarmId } = standing
-  // What ended may be a restored copy: the swarm it was made from bears the same id, and needs its key.
-  const isOver = loss.kind === 'swarm' && swarmId !== null && elsewhere(swarmId).length === 0
-  if (isOver) await unlockKeys.retire(swarmId)
+): Promise<AcceptedAction> {
+  const membership = await readMembership(engine, signal)
+  if (membership.state === 'inactive') throw notInSwarmError(membership)
+  const impact = await readLeaveImpact(engine, membership, signal)
+  if (!action.force) assertSafeToLeave(membership, impact)
+  // For REST callers, `force` is enough. For the UI, check again, since the impact may differ from the preview.
+  if (requiresTypedName(impact) && caller.via !== 'rest')
+    assertNameTyped(membership, impact, action, connection.name)
+  await leaveWithTimeout(engine, action.force, membership, signal)
+  const { swarmId } = membership
+  // This may be a restored copy. The original swarm has the same ID and still needs the key.
+  const isSwarmDeleted = impact.kind === 'swarm' && swarmId !== null && otherConnections(swarmId).length === 0
+  if (isSwarmDeleted) await unlockKeys.retire(swarmId)
   return {
     target: { kind: 'cluster', id: swarmId, name: connection.name },
-    follow: { kind: 'nothing', detail: leftInWords(standing, loss) },
+    follow: { kind: 'nothing', detail: describeLeaveResult(membership, impact) },
     warnings: [],
     undo: null,
     action,
   }
 }
 
-/** A manager that was unlocked and finds no leader takes no other request before it has one. */
-async function leaveInTime(
+/** A newly unlocked manager blocks all other requests until it finds a leader. */
+async function leaveWithTimeout(
   engine: Engine,
   force: boolean,
-  { name }: Standing,
+  { name }: SwarmMembership,
   signal: AbortSignal,
 ): Promise<void> {
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(), leaveMs)
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), LEAVE_TIMEOUT_MS)
   try {
-    await leaveSwarm(engine, { force }, AbortSignal.any([signal, late.signal]))
+    await leaveSwarm(engine, { force }, AbortSignal.any([signal, timeout.signal]))
   } catch (error) {
-    if (!late.signal.aborted || signal.aborted) throw error
-    throw new AppError('timeout', `${name} does not answer: it waits for its swarm to have a leader.`, {
-      hint: 'Bring its other managers back. Or restart the engine there; it can leave before it is unlocked.',
+    if (!timeout.signal.aborted || signal.aborted) throw error
+    throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
+      hint: 'Bring the other managers back online. Or restart Docker on this node and leave before unlocking it.',
       cause: error,
     })
   } finally {
@@ -119,70 +119,79 @@ async function leaveInTime(
   }
 }
 
-export const inNone = ({ name }: Standing): AppError =>
+export const notInSwarmError = ({ name }: SwarmMembership): AppError =>
   new AppError('swarm.none', `${name} is not part of a swarm.`, { hint: 'There is nothing to leave.' })
 
-function guardName({ name }: Standing, loss: Loss, { typedName }: LeaveAction, wanted: string): void {
-  if (typedName?.trim() === wanted) return
-  const cost = losesQuorum(loss)
-    ? `The swarm loses its quorum without ${name}`
-    : `The swarm may end with ${name}`
-  throw new AppError('input.invalid', `${cost}: the name has to be typed first.`, {
+function assertNameTyped(
+  { name }: SwarmMembership,
+  impact: LeaveImpact,
+  { typedName }: LeaveAction,
+  expectedName: string,
+): void {
+  if (typedName?.trim() === expectedName) return
+  const cost = losesQuorum(impact)
+    ? `The swarm loses quorum without ${name}`
+    : `The swarm may be deleted if ${name} leaves`
+  throw new AppError('input.invalid', `${cost}, so you must type the cluster name to confirm.`, {
     field: 'typedName',
-    hint: `Type ${wanted} to confirm.`,
+    hint: `Type ${expectedName} to confirm.`,
   })
 }
 
-/** Throws what keeps it from leaving without force. */
-export function guard({ name, state }: Standing, loss: Loss): void {
-  switch (loss.kind) {
+/** Throws if leaving requires `force`. */
+export function assertSafeToLeave({ name, state }: SwarmMembership, impact: LeaveImpact): void {
+  switch (impact.kind) {
     case 'worker':
       return
     case 'swarm':
-      throw new AppError('swarm.lastManager', `${name} is the last manager: with it the swarm ends.`, {
-        details: { ...forcible, workers: loss.workers },
-        hint: 'Its services, secrets and networks end with it. Force it only if that is what you want.',
-      })
+      throw new AppError(
+        'swarm.lastManager',
+        `${name} is the last manager. If it leaves, the swarm is deleted.`,
+        {
+          details: { ...forcible, workers: impact.workers },
+          hint: 'All services, secrets and networks would be lost. Use force only if you intend that.',
+        },
+      )
     case 'manager': {
-      const { quorum, left, managers, needed } = loss
+      const { quorum, left, managers, needed } = impact
       throw new AppError(
         'swarm.quorumAtRisk',
         quorum
-          ? `${name} is a manager: it would stay in the count of ${managers} as one that is down.`
-          : `${name} is a manager: without it ${left} of ${managers} answer, and ${needed} are needed.`,
+          ? `${name} is a manager. After leaving, it would still count as one of ${managers} managers, but offline.`
+          : `${name} is a manager. Without it, ${left} of ${managers} managers are reachable, and quorum requires ${needed}.`,
         {
           details: { ...forcible, left, managers, needed },
           hint: quorum
-            ? 'Demote it first, then let it leave as a worker; or force it.'
-            : 'Bring managers back or add one, then demote it; or force it, if losing the quorum is what you want.',
+            ? 'Demote it first so that it leaves as a worker, or use force.'
+            : 'Add a manager or bring one back online, then demote this one. Use force only if you accept losing quorum.',
         },
       )
     }
     case 'unknown':
       if (state === 'locked') {
         throw new AppError('swarm.locked', `The swarm on ${name} is locked.`, {
-          hint: 'Unlock it first; or force it to leave, and lose what only it holds.',
+          hint: 'Unlock it first, or force it to leave and lose any swarm state that only this node has.',
           details: forcible,
         })
       }
-      throw new AppError('swarm.quorumAtRisk', `${name} is a manager of a swarm that nobody leads.`, {
-        hint: 'Bring its managers back first; or force it to leave, and lose what only it holds.',
+      throw new AppError('swarm.quorumAtRisk', `${name} is a manager of a swarm that has no leader.`, {
+        hint: 'Bring the other managers back online first, or force it to leave and lose any swarm state that only this node has.',
         details: forcible,
       })
   }
 }
 
-function leftInWords({ name, state, manager }: Standing, loss: Loss): string {
-  if (state === 'pending' && !manager) return `${name} gave up joining and is in no swarm`
-  switch (loss.kind) {
+function describeLeaveResult({ name, state, manager }: SwarmMembership, impact: LeaveImpact): string {
+  if (state === 'pending' && !manager) return `${name} stopped joining and is not in a swarm`
+  switch (impact.kind) {
     case 'swarm':
-      return `${name} left: the swarm has ended`
+      return `${name} left, and the swarm was deleted`
     case 'manager':
-      return `${name} left; the other managers count it as one that is down until it is demoted and removed there`
+      return `${name} left; it counts as an offline manager until you demote and remove it`
     case 'worker':
     case 'unknown':
-      return `${name} left; its managers list it as down until it is removed there`
+      return `${name} left; the swarm lists it as down until you remove it`
     default:
-      return assertNever(loss)
+      return assertNever(impact)
   }
 }

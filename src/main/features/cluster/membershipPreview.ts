@@ -1,27 +1,27 @@
-// What making a swarm with the connected engine, or joining one, would do.
+// Previews for creating and joining a swarm.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { readStanding } from '../../core/docker/membership.ts'
-import { flag, parseRecord, whole } from '../../core/docker/fields.ts'
-import { consequence, counted } from '../../core/actions/consequence.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import { flag, parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { InitAction } from './initAction.ts'
-import { inOne, type JoinAction } from './joinAction.ts'
+import { alreadyInSwarmError, type JoinAction } from './joinAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 
-const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: whole })
+const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 const withPort = (address: string): string => (/:\d+$/.test(address) ? address : `${address}:2377`)
 
-/** GET /info. Errors: `swarm.already`, `engine.invalid` where the engine runs with live-restore. */
+/** Throws `swarm.already`, or `engine.invalid` if live-restore is on. */
 export async function initPreview(
   engine: Engine,
   action: InitAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { name, stays } = await newcomer(engine, signal)
+  const { name, containerNotes } = await checkCanJoin(engine, signal)
   const pools = action.defaultAddrPool ?? []
   return {
     title: `Create a swarm on ${name}?`,
@@ -30,7 +30,7 @@ export async function initPreview(
       consequence(
         'ok',
         `${name} becomes the first manager of a new swarm.`,
-        `Other machines reach it at ${withPort(action.advertiseAddr)}; this cannot be changed later.`,
+        `Other nodes reach it at ${withPort(action.advertiseAddr)}; this cannot be changed later.`,
       ),
       ...(pools.length === 0
         ? []
@@ -43,86 +43,95 @@ export async function initPreview(
           ]),
       ...(action.availability === 'active'
         ? []
-        : [consequence('hold', `It takes no tasks: it is set to ${action.availability}.`)]),
+        : [
+            consequence(
+              'hold',
+              `The node receives no tasks because its availability is ${action.availability}.`,
+            ),
+          ]),
       ...(action.autolock
         ? [
             consequence(
               'warn',
-              'Its managers are locked whenever their engine starts.',
-              'The unlock key can be shown or kept once the swarm is made; without it a restarted manager is lost.',
+              'Managers are locked whenever Docker restarts.',
+              'You can view or save the unlock key after the swarm is created. Without it, a restarted manager cannot be recovered.',
             ),
           ]
         : []),
-      ...stays,
+      ...containerNotes,
     ],
     confirm: 'Create swarm',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Leave.',
+    note: 'To undo this, leave the swarm.',
   }
 }
 
-/** GET /info. Errors: `swarm.already`, `engine.invalid`, `input.invalid` for a shortened token. */
+/** Throws `swarm.already`, `engine.invalid`, or `input.invalid` for a masked token. */
 export async function joinPreview(
   engine: Engine,
   action: JoinAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  wholeSecret(action.joinToken, 'joinToken')
-  const { name, stays } = await newcomer(engine, signal)
+  assertNotRedacted(action.joinToken, 'joinToken')
+  const { name, containerNotes } = await checkCanJoin(engine, signal)
   const managers = action.remoteAddrs.map(withPort).join(', ')
   return {
-    title: `Let ${name} join the swarm at ${managers}?`,
+    title: `Join ${name} to the swarm at ${managers}?`,
     intro: 'The token decides whether it becomes a worker or a manager.',
     consequences: [
       consequence(
         'ok',
         `${name} joins the swarm at ${managers}.`,
-        'The managers of that swarm then decide what runs here, as root.',
+        'That swarm’s managers can then run anything on this node, as root.',
       ),
       consequence(
         'hold',
-        'The machines must reach each other.',
-        'Managers on 2377/tcp, all on 7946/tcp and udp, and on 4789/udp or the data path port of that swarm.',
+        'The nodes must be able to reach each other.',
+        'Open 2377/tcp on managers. On all nodes, open 7946/tcp, 7946/udp and the data path port (4789/udp by default).',
       ),
       ...(action.availability === 'active'
-        ? [consequence('ok', 'It takes tasks at once.')]
-        : [consequence('hold', `It takes no tasks: it is set to ${action.availability}.`)]),
-      ...stays,
+        ? [consequence('ok', 'The node can receive tasks immediately.')]
+        : [
+            consequence(
+              'hold',
+              `The node receives no tasks because its availability is ${action.availability}.`,
+            ),
+          ]),
+      ...containerNotes,
     ],
     confirm: 'Join swarm',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Leave.',
+    note: 'To undo this, leave the swarm.',
   }
 }
 
-/** A machine that could come into a swarm. */
-async function newcomer(
+async function checkCanJoin(
   engine: Engine,
   signal: AbortSignal,
-): Promise<{ readonly name: string; readonly stays: readonly Consequence[] }> {
-  const standing = await readStanding(engine, signal)
-  if (standing.state !== 'inactive') throw inOne(standing)
-  const raw = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
-  const { LiveRestoreEnabled, ContainersRunning } = parseRecord(machineRecord, raw, 'itself')
+): Promise<{ readonly name: string; readonly containerNotes: readonly Consequence[] }> {
+  const membership = await readMembership(engine, signal)
+  if (membership.state !== 'inactive') throw alreadyInSwarmError(membership)
+  const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
+  const { LiveRestoreEnabled, ContainersRunning } = parseRecord(machineRecord, raw, 'the system info')
   if (LiveRestoreEnabled) {
     throw new AppError(
       'engine.invalid',
-      `The engine on ${standing.name} runs with live-restore, which a swarm does not allow.`,
-      { hint: 'Take live-restore out of /etc/docker/daemon.json and restart the engine there.' },
+      `Docker on ${membership.name} has live-restore turned on, which is incompatible with swarm mode.`,
+      { hint: 'Remove live-restore from /etc/docker/daemon.json and restart Docker.' },
     )
   }
   return {
-    name: standing.name,
-    stays:
+    name: membership.name,
+    containerNotes:
       ContainersRunning === 0
         ? []
         : [
             consequence(
               'ok',
-              `${counted(ContainersRunning, 'container')} that ${ContainersRunning === 1 ? 'runs' : 'run'} here ${ContainersRunning === 1 ? 'goes' : 'go'} on.`,
-              'They are no part of the swarm.',
+              `${pluralize(ContainersRunning, 'running container')} ${ContainersRunning === 1 ? 'is' : 'are'} not affected.`,
+              'Existing containers do not become part of the swarm.',
             ),
           ],
   }

@@ -1,9 +1,8 @@
-// An engine that answers while its part in the swarm does not run: only such a one is restarted.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
-import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
+import { fakeRestartOutput } from '../../../testing/cluster/restartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { startEngine, startEnginePreview } from './startEngine.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
@@ -16,27 +15,27 @@ const tools = toolsWith({ nodeHost: async () => host })
 
 beforeEach(async () => {
   fake = await fakeSwarm({ state: 'error', manager: false, error: 'listen tcp :2377: in use' })
-  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: restartAnswer(script) }) })
+  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: fakeRestartOutput(script) }) })
 })
 afterEach(() => fake.close())
 
-it('is restarted by its machine itself; what it says then is told', async () => {
+it('restarts Docker with a detached job and reports the resulting state', async () => {
   const { follow } = await startEngine(action, tools, signal)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
-  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
-  let last: StepSighting | undefined
-  for await (const sighting of follow.run(around, signal)) last = sighting
+  const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
+  let last: StepStatus | undefined
+  for await (const status of follow.run(stepTools, signal)) last = status
   expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('listen tcp :2377') })
   expect(host.ran.map(({ script }) => script).filter((each) => each.includes('detach guard'))).toHaveLength(1)
 })
 
-it('is told of before, with what else stops there', async () => {
+it('previews the restart', async () => {
   const { title, consequences } = await startEnginePreview(action, tools, signal)
-  expect(title).toBe('Restart the engine of node2?')
-  expect(consequences[0]?.text).toBe('The engine of node2 stops and starts.')
+  expect(title).toBe('Restart Docker on node2?')
+  expect(consequences[0]?.text).toBe('Docker restarts on node2.')
 })
 
-it.each(['active', 'locked'] as const)('is left alone where it is %s by then', async (state) => {
+it.each(['active', 'locked'] as const)('does not restart a node that is %s', async (state) => {
   fake.state = state
   await expect(startEngine(action, tools, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
   await expect(startEnginePreview(action, tools, signal)).rejects.toMatchObject({ code: 'engine.conflict' })

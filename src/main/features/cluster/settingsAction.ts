@@ -1,9 +1,8 @@
-// Changing the settings of a swarm.
 import { isDeepStrictEqual } from 'node:util'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeSwarm, readSwarm } from './rawSwarm.ts'
 import { mergedSettings, settingKeys, settingsOf, withSettings } from './swarmSettings.ts'
@@ -11,25 +10,25 @@ import { mergedSettings, settingKeys, settingsOf, withSettings } from './swarmSe
 export type SettingsAction = ActionOf<'swarm.settings'>
 
 /**
- * POST /swarm/update with only what differs changed. Errors: `engine.conflict` where a setting is another than `from`
- * by now, and not as wished either; `engine.invalid`.
+ * Updates only the changed settings. Throws `engine.invalid`, or `engine.conflict` if someone else has changed
+ * one of them to a different value.
  */
 export async function changeSettings(
   engine: Engine,
   action: SettingsAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const before = await changeSwarm(
     engine,
     ({ Spec }) => withSettings(Spec, mergedSettings(settingsOf(Spec), action)),
     {},
     signal,
   )
-  const was = settingsOf(before.Spec)
-  // Read again: the engine fills in the root of an external CA that came without one.
-  const is = settingsOf((await readSwarm(engine, signal)).Spec)
-  const changed = changedSettings(was, is)
+  const previous = settingsOf(before.Spec)
+  // Read again, because Docker fills in the root certificate of an external CA that has none.
+  const current = settingsOf((await readSwarm(engine, signal)).Spec)
+  const changed = changedSettings(previous, current)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: {
@@ -37,19 +36,23 @@ export async function changeSettings(
       detail: changed.length === 1 ? '1 setting changed' : `${changed.length} settings changed`,
     },
     warnings: [],
-    undo: changed.length === 0 ? null : back(was, is),
-    action: { ...action, settings: asked(mergedSettings(was, action)) ?? action.settings, from: was },
+    undo: changed.length === 0 ? null : buildUndo(previous, current),
+    action: {
+      ...action,
+      settings: validOrNull(mergedSettings(previous, action)) ?? action.settings,
+      from: previous,
+    },
   }
 }
 
-export const changedSettings = (was: SwarmSettings, is: SwarmSettings): (keyof SwarmSettings)[] =>
-  settingKeys.filter((key) => !isDeepStrictEqual(was[key], is[key]))
+export const changedSettings = (previous: SwarmSettings, current: SwarmSettings): (keyof SwarmSettings)[] =>
+  settingKeys.filter((key) => !isDeepStrictEqual(previous[key], current[key]))
 
-/** Null where the CLI had set what cannot be asked for here. */
-function back(was: SwarmSettings, is: SwarmSettings): Accepted['undo'] {
-  const settings = asked(was)
-  return settings === null ? null : { kind: 'swarm.settings', settings, from: is }
+/** Returns null if the previous settings, set through the CLI, are outside the range that Swarmdeck accepts. */
+function buildUndo(previous: SwarmSettings, current: SwarmSettings): AcceptedAction['undo'] {
+  const settings = validOrNull(previous)
+  return settings === null ? null : { kind: 'swarm.settings', settings, from: current }
 }
 
-const asked = (settings: SwarmSettings): SwarmSettings | null =>
+const validOrNull = (settings: SwarmSettings): SwarmSettings | null =>
   swarmSettings.safeParse(settings).data ?? null

@@ -1,39 +1,39 @@
-// The swarm as such, read from an engine that answers as a real one did.
+// Uses responses recorded from a real Docker daemon.
 import { afterEach, describe, expect, it } from 'vitest'
 import { swarmDetails as detailsModel } from '../../../shared/model/swarm.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
 import swarm from '../../../testing/data/engine/swarmWhole.json' with { type: 'json' }
-import { masked, rootCertificate } from './swarmRecord.ts'
-import { joinTokenOf, standingOf, swarmDetails } from './swarmDetails.ts'
-import { keepPresentKey, readUnlockKey } from './unlockKey.ts'
+import { maskToken, rootCertificate } from './swarmRecord.ts'
+import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
+import { saveCurrentKey, readUnlockKey } from './unlockKey.ts'
 
 const signal = new AbortController().signal
 const own = nodes.find((node) => node.ID === info.Swarm.NodeID)
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
-/** What GET answers by path; undefined is a 404. */
-async function engineWith(answers: Readonly<Record<string, unknown>>) {
+/** Overrides GET responses by path. Undefined gives a 404. */
+async function engineWith(responses: Readonly<Record<string, unknown>>) {
   fake = await fakeEngine(({ path }) => {
     const all: Record<string, unknown> = {
       '/info': info,
       '/swarm': swarm,
       [`/nodes/${info.Swarm.NodeID}`]: own,
-      ...answers,
+      ...responses,
     }
     const body = all[path]
     return body === undefined ? undefined : { body }
   })
   return fake.engine
 }
-const keeping = (...keys: string[]) => ({ all: () => keys })
+const withSavedKeys = (...keys: string[]) => ({ all: () => keys })
 const autolocked = { ...swarm, Spec: { ...swarm.Spec, EncryptionConfig: { AutoLockManagers: true } } }
 
 describe('the details of a swarm', () => {
-  it('hold its settings, its CA and where nodes join, and no whole token', async () => {
-    const details = await swarmDetails(await engineWith({}), keeping(), signal)
+  it('include the settings, CA and join address, but no unmasked token', async () => {
+    const details = await readSwarmDetails(await engineWith({}), withSavedKeys(), signal)
     expect(detailsModel.parse(details)).toEqual(details)
     expect(details).toMatchObject({
       swarmId: swarm.ID,
@@ -58,7 +58,7 @@ describe('the details of a swarm', () => {
     expect(details.maskedTokens.worker).toMatch(/^SWMTKN-1-[a-z0-9]{4}…[a-z0-9]{4}$/)
   })
 
-  it('show settings that the CLI set beyond what the form takes', async () => {
+  it('include values set by the CLI that the form would reject', async () => {
     const odd = {
       ...swarm,
       Spec: {
@@ -68,7 +68,7 @@ describe('the details of a swarm', () => {
         CAConfig: { NodeCertExpiry: 36e11, ExternalCAs: [{ Protocol: 'cfssl', URL: 'ca:1', CACert: 'PEM' }] },
       },
     }
-    const details = await swarmDetails(await engineWith({ '/swarm': odd }), keeping(), signal)
+    const details = await readSwarmDetails(await engineWith({ '/swarm': odd }), withSavedKeys(), signal)
     expect(detailsModel.parse(details).settings).toMatchObject({
       taskHistory: -1,
       heartbeatSeconds: 1e-6,
@@ -76,12 +76,12 @@ describe('the details of a swarm', () => {
     })
   })
 
-  it('call a kept key kept only while it is the one that unlocks', async () => {
+  it('report a key as saved only if it is the current one', async () => {
     const key = { '/swarm': autolocked, '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-new' } }
-    const same = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-new'), signal)
+    const same = await readSwarmDetails(await engineWith(key), withSavedKeys('SWMKEY-1-new'), signal)
     expect(same).toMatchObject({ autolock: true, unlockKeyKept: true })
     await fake?.close()
-    const other = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-old'), signal)
+    const other = await readSwarmDetails(await engineWith(key), withSavedKeys('SWMKEY-1-old'), signal)
     expect(other.unlockKeyKept).toBe(false)
   })
 
@@ -89,14 +89,14 @@ describe('the details of a swarm', () => {
     [{ LocalNodeState: 'inactive' }, 'swarm.none'],
     [{ LocalNodeState: 'locked', ControlAvailable: false }, 'swarm.locked'],
     [{ LocalNodeState: 'active', ControlAvailable: false }, 'swarm.notManager'],
-  ])('say why there are none where the engine says %j', async (swarmPart, code) => {
+  ])('fail with a specific error if Docker reports %j', async (swarmPart, code) => {
     const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...swarmPart } } })
-    await expect(swarmDetails(engine, keeping(), signal)).rejects.toMatchObject({ code })
+    await expect(readSwarmDetails(engine, withSavedKeys(), signal)).rejects.toMatchObject({ code })
   })
 })
 
-describe('the way in', () => {
-  it('is the token with the very line that docker prints', async () => {
+describe('the join command', () => {
+  it('matches the command that Docker prints', async () => {
     const token = await joinTokenOf(await engineWith({}), 'worker', signal)
     expect(token).toEqual({
       role: 'worker',
@@ -106,7 +106,7 @@ describe('the way in', () => {
     })
   })
 
-  it('leads to this machine where the swarm still tells the address of the one it was restored from', async () => {
+  it('uses the current address if the Raft address is stale after a restore', async () => {
     const stale = { ...own?.ManagerStatus, Addr: '10.9.9.8:4377' }
     const engine = await engineWith({ [`/nodes/${info.Swarm.NodeID}`]: { ...own, ManagerStatus: stale } })
     const { address, command } = await joinTokenOf(engine, 'manager', signal)
@@ -114,7 +114,7 @@ describe('the way in', () => {
     expect(command).toMatch(new RegExp(` ${info.Swarm.NodeAddr}:4377$`))
   })
 
-  it('leads to another manager where this one does not say its address', async () => {
+  it('uses another manager if this one reports no address', async () => {
     const engine = await engineWith({
       [`/nodes/${info.Swarm.NodeID}`]: { ...own, ManagerStatus: null },
       '/info': {
@@ -132,39 +132,41 @@ it.each([
   [{ LocalNodeState: 'locked', Cluster: null }, 'locked', null],
   [{ ControlAvailable: false, Cluster: null }, 'worker', null],
   [{ LocalNodeState: 'pending', ControlAvailable: false, Cluster: { ID: '' } }, 'worker', null],
-])('an engine that says %j stands as %s', async (part, stands, swarmId) => {
-  const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...part } } })
-  expect(await standingOf(engine, signal)).toEqual({ nodeName: 'node1', swarm: stands, swarmId })
+])('maps swarm info %j to the role %s', async (overrides, role, swarmId) => {
+  const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...overrides } } })
+  expect(await readSwarmRole(engine, signal)).toEqual({ nodeName: 'node1', swarm: role, swarmId })
 })
 
 describe('the unlock key', () => {
-  it('is read, and empty where autolock is off', async () => {
+  it('is empty and cannot be saved if autolock is off', async () => {
     const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: '' } })
     expect(await readUnlockKey(engine, signal)).toBe('')
     const keep = () => Promise.reject(new Error('kept nothing'))
-    await expect(keepPresentKey(engine, { keep }, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
+    await expect(saveCurrentKey(engine, { save: keep }, signal)).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
   })
 
-  it('is kept for the swarm it opens', async () => {
-    const kept: string[][] = []
+  it('is saved under its swarm ID', async () => {
+    const saved: string[][] = []
     const keep = async (...each: [string, string]) => {
-      kept.push(each)
+      saved.push(each)
       return { persistent: true }
     }
     const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-a' } })
-    expect(await keepPresentKey(engine, { keep }, signal)).toEqual({ persistent: true })
-    expect(kept).toEqual([[info.Swarm.Cluster.ID, 'SWMKEY-1-a']])
+    expect(await saveCurrentKey(engine, { save: keep }, signal)).toEqual({ persistent: true })
+    expect(saved).toEqual([[info.Swarm.Cluster.ID, 'SWMKEY-1-a']])
   })
 })
 
-it('a masked token cannot be used, and one that is no token is hidden whole', () => {
-  expect(masked('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
-  expect(masked('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
-  expect(masked('hunter2')).toBe('SWMTKN-…')
-  expect(masked('')).toBe('')
+it('masks the middle of a token, and all of a malformed one', () => {
+  expect(maskToken('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
+  expect(maskToken('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
+  expect(maskToken('hunter2')).toBe('SWMTKN-…')
+  expect(maskToken('')).toBe('')
 })
 
-it('a root that is no certificate has no date', () => {
+it('returns no expiry date for an invalid root certificate', () => {
   expect(rootCertificate('-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n')).toEqual({
     validUntil: null,
     fingerprint: '',

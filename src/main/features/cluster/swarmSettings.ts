@@ -1,19 +1,19 @@
-// The settings of a swarm, out of its raw spec and into it again: only what was touched, durations in ns there.
+// Converts between `SwarmSettings` and the raw swarm spec, which stores durations in nanoseconds.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
-import { movedMeanwhile } from '../services/index.ts'
+import { staleValueError } from '../services/index.ts'
 import type { RawSwarmSpec } from './rawSwarm.ts'
 
-const second = 1e9
+const NS_PER_SECOND = 1e9
 
-/** As the engine has them; what it leaves out is its own default. */
+/** Missing values get Docker's defaults. */
 export function settingsOf(spec: RawSwarmSpec): SwarmSettings {
   return {
     taskHistory: spec.Orchestration?.TaskHistoryRetentionLimit ?? 5,
-    heartbeatSeconds: (spec.Dispatcher?.HeartbeatPeriod ?? 5 * second) / second,
+    heartbeatSeconds: (spec.Dispatcher?.HeartbeatPeriod ?? 5 * NS_PER_SECOND) / NS_PER_SECOND,
     snapshotInterval: spec.Raft?.SnapshotInterval ?? 10_000,
     keepOldSnapshots: spec.Raft?.KeepOldSnapshots ?? 0,
-    certificateSeconds: (spec.CAConfig?.NodeCertExpiry ?? 90 * 86_400 * second) / second,
+    certificateSeconds: (spec.CAConfig?.NodeCertExpiry ?? 90 * 86_400 * NS_PER_SECOND) / NS_PER_SECOND,
     externalCas: (spec.CAConfig?.ExternalCAs ?? []).map(({ URL, CACert }) => ({
       protocol: 'cfssl',
       url: URL ?? '',
@@ -39,22 +39,22 @@ export const settingKeys = [
   'externalCas',
 ] as const satisfies readonly (keyof SwarmSettings)[]
 
-interface SettingsWish {
+interface SettingsChange {
   readonly settings: SwarmSettings
   readonly from?: SwarmSettings | undefined
 }
 
 /**
- * The settings after the wish. With `from` the difference between it and `settings` is applied, so that a setting that
- * someone else changed meanwhile stays; one that both touched is `engine.conflict`. Without, all are replaced.
+ * With `from`, applies only the differences between it and `settings`, which preserves concurrent changes.
+ * Throws `engine.conflict` if both sides changed a setting. Without `from`, replaces all settings.
  */
-export function mergedSettings(now: SwarmSettings, { settings, from }: SettingsWish): SwarmSettings {
+export function mergedSettings(current: SwarmSettings, { settings, from }: SettingsChange): SwarmSettings {
   const merge = <K extends keyof SwarmSettings>(key: K): SwarmSettings[K] => {
     if (from === undefined) return settings[key]
-    if (isDeepStrictEqual(from[key], settings[key])) return now[key]
-    const moved = !isDeepStrictEqual(from[key], now[key])
-    if (moved && !isDeepStrictEqual(now[key], settings[key])) {
-      throw movedMeanwhile(settingNames[key], inWords(key, from), inWords(key, now))
+    if (isDeepStrictEqual(from[key], settings[key])) return current[key]
+    const changedConcurrently = !isDeepStrictEqual(from[key], current[key])
+    if (changedConcurrently && !isDeepStrictEqual(current[key], settings[key])) {
+      throw staleValueError(settingNames[key], formatSetting(key, from), formatSetting(key, current))
     }
     return settings[key]
   }
@@ -68,16 +68,18 @@ export function mergedSettings(now: SwarmSettings, { settings, from }: SettingsW
   }
 }
 
-/** The raw spec with those settings; every field that does not differ is left as it is. */
+/** Leaves every unchanged field untouched. */
 export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpec {
-  const now = settingsOf(spec)
-  const differs = (key: keyof SwarmSettings): boolean => !isDeepStrictEqual(now[key], to[key])
+  const current = settingsOf(spec)
+  const differs = (key: keyof SwarmSettings): boolean => !isDeepStrictEqual(current[key], to[key])
   const raft = {
     ...(differs('snapshotInterval') ? { SnapshotInterval: to.snapshotInterval } : {}),
     ...(differs('keepOldSnapshots') ? { KeepOldSnapshots: to.keepOldSnapshots } : {}),
   }
   const ca = {
-    ...(differs('certificateSeconds') ? { NodeCertExpiry: Math.round(to.certificateSeconds * second) } : {}),
+    ...(differs('certificateSeconds')
+      ? { NodeCertExpiry: Math.round(to.certificateSeconds * NS_PER_SECOND) }
+      : {}),
     ...(differs('externalCas') ? { ExternalCAs: externalCas(spec, to) } : {}),
   }
   return {
@@ -86,36 +88,40 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
       ? { Orchestration: { ...spec.Orchestration, TaskHistoryRetentionLimit: to.taskHistory } }
       : {}),
     ...(differs('heartbeatSeconds')
-      ? { Dispatcher: { ...spec.Dispatcher, HeartbeatPeriod: Math.round(to.heartbeatSeconds * second) } }
+      ? {
+          Dispatcher: {
+            ...spec.Dispatcher,
+            HeartbeatPeriod: Math.round(to.heartbeatSeconds * NS_PER_SECOND),
+          },
+        }
       : {}),
     ...(Object.keys(raft).length === 0 ? {} : { Raft: { ...spec.Raft, ...raft } }),
     ...(Object.keys(ca).length === 0 ? {} : { CAConfig: { ...spec.CAConfig, ...ca } }),
   }
 }
 
-/** One that stays keeps what this app does not know of it (its options). */
+/** Preserves the fields of an existing CA that Swarmdeck does not manage, such as its options. */
 function externalCas(
   spec: RawSwarmSpec,
   to: SwarmSettings,
 ): NonNullable<RawSwarmSpec['CAConfig']>['ExternalCAs'] {
   return to.externalCas.map(({ protocol, url, caCert }) => {
-    const known = spec.CAConfig?.ExternalCAs?.find((each) => each.URL === url)
-    return { ...known, Protocol: protocol, URL: url, CACert: caCert }
+    const existing = spec.CAConfig?.ExternalCAs?.find((each) => each.URL === url)
+    return { ...existing, Protocol: protocol, URL: url, CACert: caCert }
   })
 }
 
-/** As in `5`, `1m30s`, `2 external CAs`. */
-export function inWords(key: keyof SwarmSettings, settings: SwarmSettings): string {
+export function formatSetting(key: keyof SwarmSettings, settings: SwarmSettings): string {
   if (key === 'externalCas') {
     const urls = settings.externalCas.map(({ url }) => url)
     return urls.length === 0 ? 'none' : urls.join(', ')
   }
-  if (key === 'heartbeatSeconds' || key === 'certificateSeconds') return durationInWords(settings[key])
+  if (key === 'heartbeatSeconds' || key === 'certificateSeconds') return formatDuration(settings[key])
   return String(settings[key])
 }
 
-/** Days for what lasts long, as in `90 days`. @param seconds of any length */
-export function durationInWords(seconds: number): string {
+/** Uses the largest unit that gives a whole number, as in `90 days`. */
+export function formatDuration(seconds: number): string {
   const days = seconds / 86_400
   if (days >= 2 && Number.isInteger(days)) return `${days} days`
   const hours = seconds / 3600

@@ -1,172 +1,173 @@
-// Unlocking the connected manager. The engine answers only once the swarm has a leader, which may need other managers to
-// be unlocked first: so its state is watched beside the request.
+// Unlocks the connected manager. Docker responds only once the swarm has a leader, which may require unlocking
+// other managers first, so the node's state is polled while the request is pending.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readStanding, type Standing } from '../../core/docker/membership.ts'
-import { lacksOverlays, overlaysHint } from '../../core/state/overlayPart.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { lacksOverlays, overlaysHint } from '../../core/state/overlayCheck.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import type { Accepted, StepSighting, StepTools } from '../../core/actions/accepted.ts'
-import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
+import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { ClusterTools } from './tools.ts'
 
 export type UnlockAction = ActionOf<'swarm.unlock'>
 
-const lookEveryMs = 300
-const answerMs = 3000
-/** How long a leader is waited for; milliseconds. */
-const patienceMs = 30_000
-/** The engine itself gives up after 20 s; milliseconds. */
-const answeredWithinMs = 60_000
+const POLL_INTERVAL_MS = 300
+const POLL_TIMEOUT_MS = 3000
+const LEADER_TIMEOUT_MS = 30_000
+/** Docker itself times out after 20 s. */
+const UNLOCK_TIMEOUT_MS = 60_000
 
-/**
- * POST /swarm/unlock. Errors: `swarm.unlockKeyWrong`; `engine.conflict` where it is not locked; `input.invalid` where no
- * key is given and none kept.
- */
-export async function unlockWith(
+/** Throws `swarm.unlockKeyWrong`, `engine.conflict` if the node is not locked, or `input.invalid` without a key. */
+export async function runUnlock(
   engine: Engine,
   action: UnlockAction,
   { connection, unlockKeys }: Pick<ClusterTools, 'connection' | 'unlockKeys'>,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const standing = await standingOf(engine, signal)
-  if (standing.state !== 'locked') throw notLocked(standing)
+): Promise<AcceptedAction> {
+  const membership = await readMembershipWithRetry(engine, signal)
+  if (membership.state !== 'locked') throw notLockedError(membership)
   const swarmId = unlockKeys.lastSwarm(connection.id)
-  const kept = swarmId === null ? [] : unlockKeys.all(swarmId)
-  const [key, ...others] = action.key === undefined ? kept : [action.key]
+  const saved = swarmId === null ? [] : unlockKeys.all(swarmId)
+  const [key, ...others] = action.key === undefined ? saved : [action.key]
   if (key === undefined) {
-    throw new AppError('input.invalid', 'No unlock key is kept for this swarm.', {
+    throw new AppError('input.invalid', 'No unlock key is saved for this swarm.', {
       field: 'key',
       hint: 'Enter the key that docker swarm unlock-key printed.',
     })
   }
-  wholeSecret(key, 'key')
-  const offered = await sendFirst(engine, [key, ...others], action.key === undefined, signal)
+  assertNotRedacted(key, 'key')
+  const attempt = await tryKeys(engine, [key, ...others], action.key === undefined, signal)
   return {
     target: { kind: 'cluster', id: swarmId, name: connection.name },
-    follow: { kind: 'steps', run: (tools, ending) => untilLed(tools, offered, ending) },
+    follow: { kind: 'steps', run: (tools, stopSignal) => waitForLeader(tools, attempt, stopSignal) },
     warnings: [],
     undo: null,
     action,
   }
 }
 
-export const notLocked = ({ name, state }: Standing): AppError =>
+export const notLockedError = ({ name, state }: SwarmMembership): AppError =>
   state === 'inactive'
     ? new AppError('swarm.none', `${name} is not part of a swarm.`)
     : new AppError('engine.conflict', `${name} is not locked.`, { hint: 'There is nothing to unlock.' })
 
-/** Asked once more where a connection of the time before the engine's restart broke under the question. */
-async function standingOf(engine: Engine, signal: AbortSignal): Promise<Standing> {
+/** Retries once, because a connection opened before Docker restarted fails on first use. */
+async function readMembershipWithRetry(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
   try {
-    return await readStanding(engine, signal)
+    return await readMembership(engine, signal)
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'link.lost' || signal.aborted) throw error
-    return await readStanding(engine, signal)
+    return await readMembership(engine, signal)
   }
 }
 
-/** How long an engine may be busy with the key before; milliseconds. */
-const busyMs = 20_000
-const betweenMs = 1000
-/** An engine that gets the right key just after a wrong one breaks off every request with it (seen with 20.10); milliseconds. */
-const afterWrongMs = 5000
+/** How long Docker may stay busy with the previous key. */
+const BUSY_TIMEOUT_MS = 20_000
+const RETRY_DELAY_MS = 1000
+/** Docker 20.10 aborts every request with the right key if it arrives just after a wrong one. */
+const WRONG_KEY_DELAY_MS = 5000
 
-/** The engine's answer to a key, which may come long after the key was taken. */
-interface Offer {
-  answered: boolean
-  refused: AppError | null
+/** Tracks Docker's response, which may arrive long after the key was accepted. */
+interface UnlockAttempt {
+  isSettled: boolean
+  error: AppError | null
 }
 
-/** The first that opens it: a manager that was away while the key was rotated still has the one before. */
-async function sendFirst(
+/** Tries each key in order, because a manager that was down during a rotation still needs an older one. */
+async function tryKeys(
   engine: Engine,
   [key, next, ...others]: readonly [string, ...string[]],
-  kept: boolean,
+  saved: boolean,
   signal: AbortSignal,
-): Promise<Offer> {
+): Promise<UnlockAttempt> {
   try {
-    return await sendKey(engine, key, kept, signal)
+    return await sendKey(engine, key, saved, signal)
   } catch (error) {
     const isWrong = error instanceof AppError && error.code === 'swarm.unlockKeyWrong'
     if (!isWrong || next === undefined) throw error
-    return sendFirst(engine, [next, ...others], kept, signal)
+    return tryKeys(engine, [next, ...others], saved, signal)
   }
 }
 
-/** Resolves when the engine took the key, even while it waits for a leader. */
+/** Resolves once Docker accepts the key, even if there is no leader yet. */
 export async function sendKey(
   engine: Engine,
   key: string,
-  kept: boolean,
+  saved: boolean,
   signal: AbortSignal,
-): Promise<Offer> {
-  const deadline = Date.now() + busyMs
+): Promise<UnlockAttempt> {
+  const deadline = Date.now() + BUSY_TIMEOUT_MS
   for (;;) {
     try {
-      return await offerKey(engine, key, kept, signal)
+      return await requestUnlock(engine, key, saved, signal)
     } catch (error) {
       if (error instanceof AppError && error.code === 'swarm.unlockKeyWrong')
-        await pause(afterWrongMs, signal)
-      // Right after a wrong key the engine may still be busy with that one: neither key is right or wrong then.
+        await pause(WRONG_KEY_DELAY_MS, signal)
+      // Docker may still be processing a previous wrong key, in which case the failure says nothing about this one.
       if (!isBusy(error) || Date.now() > deadline || signal.aborted) throw error
-      await pause(betweenMs, signal)
-      if ((await lockOf(engine, signal)) === 'open') return { answered: true, refused: null }
+      await pause(RETRY_DELAY_MS, signal)
+      if ((await readLockState(engine, signal)) === 'open') return { isSettled: true, error: null }
     }
   }
 }
 
-/** Any other failure would come again: only this one says that the engine's swarm part was still stopping or starting. */
+/** These errors mean that Docker's swarm component was stopping or starting. No other is worth retrying. */
 const isBusy = (error: unknown): boolean =>
   error instanceof AppError &&
-  (error.code === 'link.lost' || /swarm component could not be started/i.test(engineWords(error.cause)))
+  (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
 
-/** The request stays under way when this resolves: an engine on a busy machine may not have read it yet. */
-async function offerKey(engine: Engine, key: string, kept: boolean, signal: AbortSignal): Promise<Offer> {
-  const given = new AbortController()
-  const giveUp = (): void => given.abort(signal.reason)
-  const looking = new AbortController()
-  const offer: Offer = { answered: false, refused: null }
+/** The request is left open when this resolves, because a busy daemon may not have read it yet. */
+async function requestUnlock(
+  engine: Engine,
+  key: string,
+  saved: boolean,
+  signal: AbortSignal,
+): Promise<UnlockAttempt> {
+  const controller = new AbortController()
+  const giveUp = (): void => controller.abort(signal.reason)
+  const polling = new AbortController()
+  const attempt: UnlockAttempt = { isSettled: false, error: null }
   signal.addEventListener('abort', giveUp)
   const asked = rawRequest(
     engine,
     { method: 'POST', path: '/swarm/unlock', body: { UnlockKey: key }, about: 'unlocking' },
-    AbortSignal.any([given.signal, AbortSignal.timeout(answeredWithinMs)]),
+    AbortSignal.any([controller.signal, AbortSignal.timeout(UNLOCK_TIMEOUT_MS)]),
   )
     .catch((error: unknown) => {
-      offer.refused = refusal(error, kept)
-      throw offer.refused
+      attempt.error = toUnlockError(error, saved)
+      throw attempt.error
     })
     .finally(() => {
-      offer.answered = true
+      attempt.isSettled = true
     })
   try {
-    await Promise.race([asked, noLongerLocked(engine, AbortSignal.any([signal, looking.signal]))])
-    return offer
+    await Promise.race([asked, waitUntilUnlocked(engine, AbortSignal.any([signal, polling.signal]))])
+    return attempt
   } finally {
-    looking.abort()
+    polling.abort()
     signal.removeEventListener('abort', giveUp)
     asked.catch(() => {})
   }
 }
 
-/** Seen twice: while a wrong key is tried, the engine shows another state for a moment. */
-async function noLongerLocked(engine: Engine, signal: AbortSignal): Promise<void> {
+/** Requires two consecutive readings, because Docker briefly appears unlocked while it tries a wrong key. */
+async function waitUntilUnlocked(engine: Engine, signal: AbortSignal): Promise<void> {
   for (let seen = 0; seen < 2 && !signal.aborted;) {
-    await pause(lookEveryMs, signal)
-    seen = (await lockOf(engine, signal)) === 'locked' ? 0 : seen + 1
+    await pause(POLL_INTERVAL_MS, signal)
+    seen = (await readLockState(engine, signal)) === 'locked' ? 0 : seen + 1
   }
 }
 
-/** A locked engine says so at once, unless its machine is busy; one that looks for a leader is silent for many seconds. */
-async function lockOf(engine: Engine, signal: AbortSignal): Promise<'locked' | 'open' | 'silent'> {
-  const limit = AbortSignal.timeout(answerMs)
+/** A locked node responds immediately unless it is busy. One that is looking for a leader hangs for many seconds. */
+async function readLockState(engine: Engine, signal: AbortSignal): Promise<'locked' | 'open' | 'silent'> {
+  const limit = AbortSignal.timeout(POLL_TIMEOUT_MS)
   try {
-    const { state } = await readStanding(engine, AbortSignal.any([signal, limit]))
+    const { state } = await readMembership(engine, AbortSignal.any([signal, limit]))
     return state === 'locked' ? 'locked' : 'open'
   } catch (error) {
     const isBroken = error instanceof AppError && error.code === 'link.lost'
@@ -175,42 +176,50 @@ async function lockOf(engine: Engine, signal: AbortSignal): Promise<'locked' | '
   }
 }
 
-function refusal(error: unknown, kept: boolean): AppError {
-  const words = engineWords(error)
-  if (/invalid key/i.test(words)) {
+function toUnlockError(error: unknown, saved: boolean): AppError {
+  const message = getDockerMessage(error)
+  if (/invalid key/i.test(message)) {
     return new AppError(
       'swarm.unlockKeyWrong',
-      kept ? 'The kept key does not open this swarm (any more).' : 'This key does not open the swarm.',
+      saved ? 'The saved unlock key is incorrect or out of date.' : 'The unlock key is incorrect.',
       { field: 'key' },
     )
   }
-  if (/is not locked/i.test(words)) return new AppError('engine.conflict', 'The swarm is not locked.')
-  return swarmError(error, 'the swarm')
+  if (/is not locked/i.test(message)) return new AppError('engine.conflict', 'The swarm is not locked.')
+  return toSwarmError(error, 'the swarm')
 }
 
-/** Until the manager shows a working swarm; one that nobody leads yet is unlocked all the same. */
-async function* untilLed(
+/** Succeeds even if no leader appears in time, because the node is still unlocked. */
+async function* waitForLeader(
   tools: Pick<StepTools, 'engine'>,
-  offer: Readonly<Offer>,
+  attempt: Readonly<UnlockAttempt>,
   signal: AbortSignal,
-): AsyncGenerator<StepSighting> {
-  const deadline = Date.now() + patienceMs
-  const steps = (second: 'running' | 'done' | 'skipped', detail: string): StepSighting['steps'] => [
-    { title: 'Unlock this manager', state: 'done', detail: 'The key was right' },
+): AsyncGenerator<StepStatus> {
+  const deadline = Date.now() + LEADER_TIMEOUT_MS
+  const steps = (second: 'running' | 'done' | 'skipped', detail: string): StepStatus['steps'] => [
+    { title: 'Unlock this manager', state: 'done', detail: 'Key accepted' },
     { title: 'Wait for a leader', state: second, detail },
   ]
   const waiting = 'Unlocked; waiting for the swarm to have a leader'
   yield { state: 'running', progress: null, detail: waiting, log: ['Unlocked'], steps: steps('running', '') }
-  const led = 'Unlocked; the swarm has a leader'
-  let isLed = false
+  const leaderDetail = 'Unlocked; the swarm has a leader'
+  let hasLeader = false
   while (!signal.aborted && Date.now() <= deadline) {
     try {
       const engine = await tools.engine(signal)
-      checkManager(await askJson(engine, { path: '/info', about: 'the engine itself' }, signal))
-      isLed = true
-      yield { state: 'running', progress: null, detail: led, log: [led], steps: steps('done', '') }
+      checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
+      hasLeader = true
+      yield {
+        state: 'running',
+        progress: null,
+        detail: leaderDetail,
+        log: [leaderDetail],
+        steps: steps('done', ''),
+      }
       const lacks = await lacksOverlays(engine, signal)
-      const detail = lacks ? `${led}, but this engine makes no overlay networks. ${overlaysHint}` : led
+      const detail = lacks
+        ? `${leaderDetail}, but this node cannot create overlay networks. ${overlaysHint}`
+        : leaderDetail
       yield {
         state: 'converged',
         progress: null,
@@ -219,27 +228,27 @@ async function* untilLed(
         steps: [
           ...steps('done', ''),
           ...(lacks
-            ? [{ title: 'Take part in overlay networks', state: 'skipped', detail: overlaysHint } as const]
+            ? [{ title: 'Check overlay networking', state: 'skipped', detail: overlaysHint } as const]
             : []),
         ],
       }
       return
     } catch (error) {
       if (signal.aborted) break
-      // Until the engine has answered, it may not have looked at the key yet.
-      if (offer.answered && error instanceof AppError && error.code === 'swarm.locked') {
+      // Until Docker responds, it may not have checked the key yet.
+      if (attempt.isSettled && error instanceof AppError && error.code === 'swarm.locked') {
         throw (
-          offer.refused ??
-          new AppError('swarm.unlockKeyWrong', 'This key does not open the swarm: it is locked still.')
+          attempt.error ??
+          new AppError('swarm.unlockKeyWrong', 'The unlock key is incorrect. The swarm is still locked.')
         )
       }
-      const because = error instanceof AppError ? error.message : ''
-      yield { state: 'running', progress: null, detail: waiting, log: [], steps: steps('running', because) }
+      const reason = error instanceof AppError ? error.message : ''
+      yield { state: 'running', progress: null, detail: waiting, log: [], steps: steps('running', reason) }
     }
-    await pause(lookEveryMs, signal)
+    await pause(POLL_INTERVAL_MS, signal)
   }
-  if (isLed) {
-    yield { state: 'converged', progress: null, detail: led, log: [], steps: steps('done', '') }
+  if (hasLeader) {
+    yield { state: 'converged', progress: null, detail: leaderDetail, log: [], steps: steps('done', '') }
     return
   }
   const detail = 'Unlocked, but the swarm has no leader yet: unlock or start its other managers'

@@ -1,40 +1,37 @@
-// The key that unlocks a swarm's managers: a secret, read to be shown once or to be kept.
+// Reads, saves and deletes a swarm's unlock key.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { UnlockKeys } from './backups/keptUnlockKeys.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { readStanding } from '../../core/docker/membership.ts'
-import { parseRecord, text } from '../../core/docker/fields.ts'
+import type { UnlockKeys } from './backups/unlockKeyStore.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 
-/** Empty where autolock is off. GET /swarm/unlockkey. @throws AppError `swarm.*` */
+/** Returns an empty string if autolock is off. Throws `swarm.*`. */
 export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promise<string> {
-  const raw = await askJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
+  const raw = await requestJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
   return parseRecord(unlockKeyRecord, raw, 'the unlock key').UnlockKey
 }
 
-/**
- * Keeps the present key of the engine's swarm. GET /swarm/unlockkey, GET /info.
- * @returns whether it outlives the program. @throws AppError `engine.conflict` where autolock is off, `swarm.*`
- */
-export async function keepPresentKey(
+/** `persistent` means that the key survives a restart. Throws `engine.conflict` if autolock is off, or `swarm.*`. */
+export async function saveCurrentKey(
   engine: Engine,
-  unlockKeys: Pick<UnlockKeys, 'keep'>,
+  unlockKeys: Pick<UnlockKeys, 'save'>,
   signal: AbortSignal,
 ): Promise<{ readonly persistent: boolean }> {
   const key = await readUnlockKey(engine, signal)
-  const { swarmId } = await readStanding(engine, signal)
+  const { swarmId } = await readMembership(engine, signal)
   if (key === '' || swarmId === null) {
-    throw new AppError('engine.conflict', 'Autolock is off: there is no key to keep.', {
+    throw new AppError('engine.conflict', 'There is no key to save because autolock is off.', {
       hint: 'Turn autolock on first.',
     })
   }
-  return unlockKeys.keep(swarmId, key)
+  return unlockKeys.save(swarmId, key)
 }
 
-/** As the user wants it; nothing to forget is fine. */
+/** Succeeds even if no key is saved. */
 export async function forgetKey(
   unlockKeys: Pick<UnlockKeys, 'forget'>,
   swarmId: string | null,

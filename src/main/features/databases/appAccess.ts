@@ -1,26 +1,26 @@
-// What an app has from a database: its network, its variables, and the password as one of them or as a file.
+// An app's access to a database: the network, the variables, and the password as a variable or a file.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import {
-  connectionOf,
+  connectionVariables,
   passwordFile,
-  secretOf,
+  passwordSecretName,
   variableNames,
   type DatabaseRecord,
 } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import {
-  attached,
+  attachNetwork,
   attachmentsOf,
-  besideIn,
-  detached,
+  hasCanary,
+  detachNetwork,
   labelsOf,
-  replacing,
+  describeUpdateOrder,
   secretsOf,
-  twoRun,
+  canaryConflictError,
   variablesOf,
   withEnv,
   withSecrets,
@@ -31,12 +31,11 @@ import { readService, type RawService, type RawSpec } from '../../core/state/rea
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
 import { readObject } from '../secrets/index.ts'
 import { changeService } from '../services/index.ts'
-import { updating } from './databaseSteps.ts'
+import { updateAndWait } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
 
-/** Undefined in the place of what is not there. */
-export const unlessGone = <T>(reading: Promise<T>): Promise<T | undefined> =>
-  reading.catch((error: unknown) => {
+export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'engine.notFound') return undefined
     throw error
   })
@@ -44,48 +43,48 @@ export const unlessGone = <T>(reading: Promise<T>): Promise<T | undefined> =>
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
 
-/** Errors: `engine.notFound`, `engine.conflict` while two of its versions run. */
-export async function findApp(app: string, { engine, tools, signal }: Asked): Promise<RawService> {
-  const found = await unlessGone(readService(engine, app, signal))
+/** Errors: `engine.notFound`, `engine.conflict` while the app has a canary. */
+export async function findApp(app: string, { engine, tools, signal }: ActionContext): Promise<RawService> {
+  const found = await ignoreNotFound(readService(engine, app, signal))
   if (found === undefined || !isApp(labelsOf(found.Spec)))
-    throw new AppError('engine.notFound', `There is no app ${app}.`)
-  if (besideIn(await tools.picture(signal), app)) throw twoRun(app)
+    throw new AppError('engine.notFound', `There is no app named ${app}.`)
+  if (hasCanary(await tools.clusterState(signal), app)) throw canaryConflictError(app)
   return found
 }
 
-/** Whether the app's variables of this prefix lead to this database. */
-function leadsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): boolean {
+/** Whether the app's variables with this prefix point to this database. */
+function pointsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): boolean {
   const { [`${prefix}_HOST`]: host, [`${prefix}_URL`]: url } = variablesOf(spec)
   return url === undefined ? host === name : url.includes(`@${name}:`)
 }
 
-/** Variables that lead elsewhere by now stay. @param network its id; undefined where it is gone */
+/** Keeps variables that now point elsewhere. @param network the network id, or undefined if it no longer exists */
 export function withoutAccess(
   spec: RawSpec,
   name: string,
   record: DatabaseRecord,
   network: string | undefined,
 ): RawSpec {
-  const own = leadsTo(spec, name, record) ? variableNames(record) : []
+  const own = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
-  const others = secrets.filter((each) => each.name !== secretOf(name))
-  let next = network === undefined ? spec : detached(spec, network)
+  const others = secrets.filter((each) => each.name !== passwordSecretName(name))
+  let next = network === undefined ? spec : detachNetwork(spec, network)
   if (own.length > 0) next = withEnv(next, Object.fromEntries(env.filter(([key]) => !own.includes(key))))
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
-/** Errors: `input.invalid` at `prefix`: their values would be lost. */
-export function refuseTaken(spec: RawSpec, record: DatabaseRecord): void {
+/** Errors: `input.invalid` at `prefix` if existing variables would be overwritten. */
+export function assertVariablesUnused(spec: RawSpec, record: DatabaseRecord): void {
   const taken = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
   if (taken.length > 0)
-    throw new AppError('input.invalid', `${spec.Name} already has ${listed(taken)}.`, {
+    throw new AppError('input.invalid', `${spec.Name} already has ${formatList(taken)}.`, {
       field: 'prefix',
       hint: 'Choose another prefix, or remove these variables from the app first.',
     })
 }
 
-interface Attaching {
+interface AttachOptions {
   readonly app: RawService
   readonly name: string
   readonly record: DatabaseRecord
@@ -94,42 +93,46 @@ interface Attaching {
   readonly password: (manager: Engine, signal: AbortSignal) => Promise<string>
 }
 
-export const attaching = ({ app, name, record, former, password }: Attaching): Step => ({
+export const attachStep = ({ app, name, record, former, password }: AttachOptions): Step => ({
   title: `Attach ${record.app}`,
-  async *take(tools, signal) {
+  async *run(tools, signal) {
     const engine = await tools.engine(signal)
     const network = await networkIdOf(engine, name, signal)
     const isFile = record.passwordAs === 'file'
-    const secret = isFile ? await readObject(engine, 'secret', secretOf(name), signal) : null
-    const variables = connectionOf(name, record, isFile ? '' : await password(engine, signal))
+    const secret = isFile ? await readObject(engine, 'secret', passwordSecretName(name), signal) : null
+    const variables = connectionVariables(name, record, isFile ? '' : await password(engine, signal))
     const apply = ({ Spec }: RawService): RawSpec => {
       const bare = [former ?? record, record].reduce(
         (spec, each) => withoutAccess(spec, name, each, undefined),
         Spec,
       )
-      refuseTaken(bare, record)
-      const next = withEnv(attached(bare, network), { ...variablesOf(bare), ...variables })
+      assertVariablesUnused(bare, record)
+      const next = withEnv(attachNetwork(bare, network), { ...variablesOf(bare), ...variables })
       return secret === null
         ? next
-        : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: secretOf(name) }])
+        : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: passwordSecretName(name) }])
     }
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
-      return yield* updating({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // It may need a second database before it starts. Sent twice, the version that Docker would roll back to has this one, too.
+      return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
+    // A failing app may need a second database to start. Updating twice puts this database in the rollback spec, too.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
     return {
       state: 'done',
-      detail: `${record.app} was failing before, and tries again with the new variables`,
+      detail: `${record.app} was already failing, and is retrying with the new variables`,
     }
   },
 })
 
-export function gettingAccess(app: RawSpec, name: string, record: DatabaseRecord): Consequence[] {
+export function describeAccess(app: RawSpec, name: string, record: DatabaseRecord): Consequence[] {
   const { prefix } = record
   return [
-    consequence('busy', `${app.Name} restarts with ${listed(variableNames(record), 10)}.`, replacing(app)),
+    consequence(
+      'busy',
+      `${app.Name} restarts with ${formatList(variableNames(record), 10)}.`,
+      describeUpdateOrder(app),
+    ),
     record.passwordAs === 'file'
       ? consequence(
           'warn',
@@ -139,34 +142,39 @@ export function gettingAccess(app: RawSpec, name: string, record: DatabaseRecord
       : consequence(
           'warn',
           `${prefix}_URL and ${prefix}_PASSWORD hold the password as plain text.`,
-          `Everyone who can inspect ${app.Name} can read it, viewers in Swarmdeck included.`,
+          `Anyone who can inspect ${app.Name} can read it, including viewers in Swarmdeck.`,
         ),
   ]
 }
 
-export interface Detaching {
+export interface DetachPlan {
   readonly step: Step
   readonly consequence: Consequence
 }
 
-/** Null where its app is gone or has nothing of it. Errors: `engine.conflict` while two versions of the app run. */
-export async function detaching({ name, record }: FoundDatabase, asked: Asked): Promise<Detaching | null> {
-  const app = await unlessGone(findApp(record.app, asked))
+/** Null if the app no longer exists or is not attached. Errors: `engine.conflict` while the app has a canary. */
+export async function planAppDetach(
+  { name, record }: FoundDatabase,
+  context: ActionContext,
+): Promise<DetachPlan | null> {
+  const app = await ignoreNotFound(findApp(record.app, context))
   if (app === undefined) return null
-  const network = await unlessGone(networkIdOf(asked.engine, name, asked.signal))
+  const network = await ignoreNotFound(networkIdOf(context.engine, name, context.signal))
   const apply = ({ Spec }: RawService): RawSpec => withoutAccess(Spec, name, record, network)
   const after = apply(app)
-  const lost = Object.keys(variablesOf(app.Spec)).filter((key) => !Object.hasOwn(variablesOf(after), key))
+  const removedVariables = Object.keys(variablesOf(app.Spec)).filter(
+    (key) => !Object.hasOwn(variablesOf(after), key),
+  )
   const sizeOf = (spec: RawSpec): number => secretsOf(spec).length + attachmentsOf(spec).length
-  if (lost.length === 0 && sizeOf(after) === sizeOf(app.Spec)) return null
+  if (removedVariables.length === 0 && sizeOf(after) === sizeOf(app.Spec)) return null
   return {
     step: {
       title: `Detach ${record.app}`,
-      take: (tools, signal) => updating({ id: app.ID, name: record.app }, { apply }, tools, signal),
+      run: (tools, signal) => updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal),
     },
     consequence: consequence(
       'warn',
-      `${record.app} restarts without ${listed([`the network ${name}`, ...lost], 10)}.`,
+      `${record.app} restarts without ${formatList([`the network ${name}`, ...removedVariables], 10)}.`,
       'If it cannot start without them, Docker rolls it back and the database stays attached.',
     ),
   }

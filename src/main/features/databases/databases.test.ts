@@ -1,10 +1,10 @@
-// What is refused around a database, through the whole application on the demo swarm. databases.lab.ts runs real ones.
+// Validation of database actions, through the whole application on the demo swarm. databases.lab.ts uses real databases.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
-import { refuseRollback, stepFor } from '../services/databaseVersion.ts'
+import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import { assertSafeRollback, limitUpdateStep } from '../services/databaseVersion.ts'
 import { withImage } from '../services/image.ts'
 import { withData } from './databaseSpec.ts'
 
@@ -12,7 +12,7 @@ const service = 'orders'
 const add = { kind: 'database.add', app: 'shop_api', engine: 'postgres', prefix: 'ORDERS' } as const
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
     () => [],
   )
@@ -22,18 +22,18 @@ beforeAll(async () => {
 afterAll(() => demo.close())
 
 test.each<[string, ActionInput, string, RegExp]>([
-  ['variables that the app has', add, 'prefix', /already has ORDERS_URL, /],
+  ['variables that the app already has', add, 'prefix', /already has ORDERS_URL, /],
   ['a name that is taken', { ...add, name: service }, 'name', /already a service/],
-  ['a node that is not there', { ...add, prefix: 'MORE', node: 'none' }, 'node', /none is not a ready/],
+  ['an unknown node', { ...add, prefix: 'MORE', node: 'none' }, 'node', /none is not a ready/],
   ['an older version', { kind: 'database.raise', service, image: 'postgres:16' }, 'image', /older than 17/],
   [
-    'another service',
+    'a service that is not a managed database',
     { kind: 'database.raise', service: 'auth_db', image: 'postgres:18' },
     'service',
     /not a database that/,
   ],
   [
-    'a foreign volume',
+    'an unrelated volume',
     { kind: 'database.prune', service, volume: 'auth_db-data' },
     'volume',
     /not the volume/,
@@ -42,19 +42,19 @@ test.each<[string, ActionInput, string, RegExp]>([
     'another major version',
     { kind: 'service.image', service, image: 'postgres:18.1' },
     'image',
-    /cannot take it to 18/,
+    /cannot migrate it to 18/,
   ],
   ['a tag without a version', { kind: 'service.image', service, image: 'postgres' }, 'image', /any version/],
   [
-    'the same by an edit',
+    'another major version through a service edit',
     { kind: 'service.edit', service, changes: [{ field: 'image', to: 'postgres:16' }] },
     'image',
-    /cannot take it to 16/,
+    /cannot migrate it to 16/,
   ],
-])('refused at its field, in the preview and when it is run: %s', async (_, action, field, message) => {
-  const refusal = { code: 'input.invalid', field, message: expect.stringMatching(message) }
-  await expect(demo.preview(action)).rejects.toMatchObject(refusal)
-  await expect(demo.run(action)).rejects.toMatchObject(refusal)
+])('rejects %s with a field error, in both the preview and the run', async (_, action, field, message) => {
+  const expectedError = { code: 'input.invalid', field, message: expect.stringMatching(message) }
+  await expect(demo.preview(action)).rejects.toMatchObject(expectedError)
+  await expect(demo.run(action)).rejects.toMatchObject(expectedError)
 })
 
 test('an image of the same major version is a plain update', async () => {
@@ -62,7 +62,7 @@ test('an image of the same major version is a plain update', async () => {
   expect(title).toBe('Update orders to postgres:17.6?')
 })
 
-test('removing the app says that its database stays', async () => {
+test('the preview of removing an app mentions that its database is kept', async () => {
   const { consequences } = await demo.preview({ kind: 'app.remove', app: add.app })
   expect(consequences.map(({ text }) => text)).toContain('Its database orders keeps running, with all data.')
 })
@@ -90,23 +90,27 @@ const spec = rawSpec.parse({
   },
 })
 
-test('PostgreSQL 18 gets its volume one folder higher, and a rollback does not bring the old one back', async () => {
+test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to the old volume is rejected', async () => {
   const nodes = await demo.app.handlers.nodes.list({ connectionId: demo.connectionId }, demo.context)
   const [node] = nodes
   if (node === undefined) throw new Error('no node')
   const data = { record, image: 'postgres:18.6', volume: 'orders-18', node }
-  const raised = withImage(withData(spec, data, nodes), { image: data.image, platforms: null, warning: null })
-  expect(raised.TaskTemplate).toMatchObject({
+  const upgraded = withImage(withData(spec, data, nodes), {
+    image: data.image,
+    platforms: null,
+    warning: null,
+  })
+  expect(upgraded.TaskTemplate).toMatchObject({
     ContainerSpec: {
       Env: ['PGDATA=/var/lib/postgresql/18/docker', 'TZ=UTC'],
       Mounts: [{ Source: 'orders-18', Target: '/var/lib/postgresql' }, { Source: 'exports' }],
     },
     Placement: { Constraints: [`node.hostname==${node.hostname}`] },
   })
-  expect(() => refuseRollback(raised, spec)).toThrow(/data of another version/)
+  expect(() => assertSafeRollback(upgraded, spec)).toThrow(/data of another version/)
 })
 
 test('an image rule stays within the major version', () => {
   const mariadb = { ...spec, Labels: databaseLabel({ ...record, engine: 'mariadb' }) }
-  expect([stepFor(spec, 'minor'), stepFor(mariadb, 'minor')]).toEqual(['minor', 'patch'])
+  expect([limitUpdateStep(spec, 'minor'), limitUpdateStep(mariadb, 'minor')]).toEqual(['minor', 'patch'])
 })

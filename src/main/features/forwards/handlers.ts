@@ -1,8 +1,7 @@
-// Ports of containers on this machine.
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { Forwards } from './forwards.ts'
+import type { PortForwards } from './portForwards.ts'
 
-export function forwardsHandlers(forwards: Forwards): Handlers['forwards'] {
+export function forwardsHandlers(forwards: PortForwards): Handlers['forwards'] {
   return {
     watch: (_, { signal }) => forwards.watch(signal),
     ports: ({ connectionId, task }, { signal }) => forwards.ports(connectionId, task, signal),

@@ -1,8 +1,7 @@
-// Which images are the same on other nodes, and what needs them.
 import { describe, expect, it } from 'vitest'
 import { sampleTask } from '../../../testing/shared/samples.ts'
 import type { EngineContainer } from '../storage/nodeVolumes.ts'
-import { groupImages, type ImageScene } from './groupImages.ts'
+import { groupImages, type ImageUsageContext } from './groupImages.ts'
 import type { EngineImage, NodeContents } from './nodeContents.ts'
 
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`
@@ -17,7 +16,7 @@ const image = (letter: string, tags: string[] = [], digests: string[] = []): Eng
   ownBytes: 60,
   createdAt: null,
 })
-const container = (part: Partial<EngineContainer> = {}): EngineContainer => ({
+const container = (overrides: Partial<EngineContainer> = {}): EngineContainer => ({
   id: 'c1',
   name: 'web.1.x',
   service: 'web',
@@ -29,9 +28,9 @@ const container = (part: Partial<EngineContainer> = {}): EngineContainer => ({
   networks: [],
   volumes: [],
   ports: [],
-  ...part,
+  ...overrides,
 })
-const node = (name: string, part: Partial<NodeContents>) => ({
+const node = (name: string, overrides: Partial<NodeContents>) => ({
   node: { id: name, hostname: name },
   answer: {
     images: [],
@@ -42,37 +41,45 @@ const node = (name: string, part: Partial<NodeContents>) => ({
     volumes: [],
     tasks: [],
     endedAt: new Map(),
-    ...part,
+    ...overrides,
   },
 })
-const scene = (part: Partial<ImageScene> = {}): ImageScene => ({
+const context = (overrides: Partial<ImageUsageContext> = {}): ImageUsageContext => ({
   services: [],
   mounted: new Set(),
   uses: [],
-  ...part,
+  ...overrides,
 })
-const service = (present: string, previous: string | null = null) => ({ name: 'web', present, previous })
+const service = (current: string, previous: string | null = null) => ({
+  name: 'web',
+  current,
+  previous,
+})
 const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])
 
-/** Needs of the only image of one node. */
-const needs = (one: EngineImage, given: Partial<ImageScene>, part: Partial<NodeContents> = {}): string[] =>
-  groupImages([node('n1', { images: [one], ...part })], scene(given)).images.flatMap(({ on }) =>
+/** Lists what needs the image on a node that has only this image. */
+const needs = (
+  one: EngineImage,
+  usage: Partial<ImageUsageContext>,
+  overrides: Partial<NodeContents> = {},
+): string[] =>
+  groupImages([node('n1', { images: [one], ...overrides })], context(usage)).images.flatMap(({ on }) =>
     on.flatMap((each) => each.needs.map(({ kind, name }) => `${kind} ${name}`)),
   )
 
 describe('rows', () => {
-  it('name a part of a thousand services on each of very many nodes, those that use the image now first', () => {
+  it('limit the listed services in a large cluster, with current users first', () => {
     const services = Array.from({ length: 1_000 }, (_, at) => ({
       ...(at < 999 ? service(web2, web1) : service(web1)),
       name: `s${at}`,
     }))
     const nodes = Array.from({ length: 500 }, (_, at) => node(`n${at}`, { images: [pulled('a', '1')] }))
-    const last = groupImages(nodes, scene({ services })).images[0]?.on.at(-1)
+    const last = groupImages(nodes, context({ services })).images[0]?.on.at(-1)
     expect(last?.needs).toHaveLength(10)
     expect(last?.needs[0]).toEqual({ kind: 'present', name: 's999' })
   })
 
-  it('are one for an image that engines know by other ids, named as a service calls it', () => {
+  it('merge an image that has different IDs, and use the service’s tag', () => {
     const { images } = groupImages(
       [
         node('n1', {
@@ -81,7 +88,7 @@ describe('rows', () => {
         node('n2', { images: [image('1', ['shop/web:latest'], [`shop/web@${digest('1')}`])] }),
         node('n3', { images: [image('c', ['shop/web:latest'], [`shop/web@${digest('3')}`]), image('d')] }),
       ],
-      scene({ services: [service(web1)] }),
+      context({ services: [service(web1)] }),
     )
     expect(
       images.map(({ name, otherNames, on }) => [name, otherNames, on.map(({ nodeId }) => nodeId)]),
@@ -95,14 +102,14 @@ describe('rows', () => {
 })
 
 describe('an image is needed', () => {
-  it('by the present and the previous version of a service, wherever it may run', () => {
+  it('on every node by the current and previous version of a service', () => {
     const services = [service(web2, web1)]
     expect(needs(pulled('a', '2'), { services })).toEqual(['present web'])
     expect(needs(pulled('a', '1'), { services })).toEqual(['previous web'])
     expect(needs(pulled('a', '3'), { services })).toEqual([])
   })
 
-  it('as the previous version, too, where a later update left the image as it was', () => {
+  it('as the previous version, even if a later update kept the image', () => {
     const uses = [
       { service: 'web', image: web2, seenAt: '2026-01-03T00:00:00.000Z' },
       { service: 'web', image: web1, seenAt: '2026-01-02T00:00:00.000Z' },
@@ -114,13 +121,13 @@ describe('an image is needed', () => {
     }
   })
 
-  it('by an app that can go back to it', () => {
+  it('by an app that can roll back to it', () => {
     const services = [{ ...service(web2), earlier: [web2, web1] }]
     expect(needs(pulled('a', '1'), { services })).toEqual(['previous web'])
     expect(needs(pulled('a', '2'), { services })).toEqual(['present web'])
   })
 
-  it('by its digest, not by a tag that has moved on; by its tag where it has no digest', () => {
+  it('by digest if it has one, and otherwise by tag', () => {
     const services = [service(web1)]
     expect(needs(image('a', ['shop/web:1'], [`shop/web@${digest('9')}`]), { services })).toEqual([])
     expect(needs(image('a', ['shop/web:1']), { services })).toEqual(['present web'])
@@ -130,7 +137,7 @@ describe('an image is needed', () => {
     expect(needs(image('a'), { services: [service(digest('a'))] })).toEqual(['present web'])
   })
 
-  it('by containers that run or were only created, and by tasks that are about to pull it', () => {
+  it('by running or created containers, and by starting tasks', () => {
     const one = pulled('a', '1')
     expect(needs(one, {}, { containers: [container()] })).toEqual(['running web'])
     // The containerd store gives the container another id.
@@ -141,7 +148,7 @@ describe('an image is needed', () => {
     expect(needs(one, {}, { tasks: [preparing] })).toEqual(['starting web'])
   })
 
-  it('no more by a container that has ended, which tells when it was used last', () => {
+  it('no longer by an exited container, which sets its last use', () => {
     const ended = container({ running: false, ended: true })
     const found = groupImages(
       [
@@ -151,7 +158,7 @@ describe('an image is needed', () => {
           endedAt: new Map([['c1', '2026-01-05T10:00:00.123456789Z']]),
         }),
       ],
-      scene({ uses: [{ service: 'web', image: web1, seenAt: '2026-01-04T00:00:00.000Z' }] }),
+      context({ uses: [{ service: 'web', image: web1, seenAt: '2026-01-04T00:00:00.000Z' }] }),
     )
     expect(found.images[0]?.on[0]).toMatchObject({
       needs: [],

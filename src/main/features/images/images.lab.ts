@@ -1,12 +1,13 @@
-// Images on a real swarm: what services and their rollback need stays, the rest goes; one node that fails stops no other.
+// Image pruning on a real swarm. Images that services or rollbacks need are kept, and one failing node does
+// not block the others.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ImagesReading } from '../../../shared/model/image.ts'
+import type { ImageInventory } from '../../../shared/model/image.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const registry = 'registry.lab:5000'
 const nodes = ['node1', 'node2', 'node3']
-/** `web:1.0`, whether the node has it by its tag or, as after a pull for a service, by its digest alone. */
+/** Includes digests, because an image that was pulled for a service has no tag. */
 const imagesOn = (node: number): string[] =>
   dockerOn(node, 'images', '--digests', '--format', '{{.Repository}}:{{.Tag}}@{{.Digest}}')
     .split('\n')
@@ -32,17 +33,17 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     for (const node of [1, 2, 3]) tryOn(node, 'docker', 'container', 'rm', 'made')
     await lab.close()
   })
-  const read = async (): Promise<ImagesReading> => {
-    let last: ImagesReading | null = null
+  const read = async (): Promise<ImageInventory> => {
+    let last: ImageInventory | null = null
     const { connectionId, context } = lab
     for await (const each of lab.app.handlers.images.read({ connectionId, sizes: true }, context)) last = each
     if (last === null) throw new Error('nothing was read')
     return last
   }
 
-  it('says what needs an image, on all nodes', async () => {
-    const { images, nodes: read3, spaces } = await read()
-    expect(read3.map(({ state }) => state)).toEqual(['read', 'read', 'read'])
+  it('reports what uses each image on every node', async () => {
+    const { images, nodes: nodeResults, spaces } = await read()
+    expect(nodeResults.map(({ state }) => state)).toEqual(['read', 'read', 'read'])
     const needs = (name: string): string[] | undefined =>
       images
         .find((each) => each.name === `${registry}/${name}`)
@@ -53,15 +54,15 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     expect(spaces.every(({ imageBytes }) => imageBytes > 0)).toBe(true)
   })
 
-  it('frees what nothing needs on the nodes that answer, and names the one that does not', async () => {
-    // Used a moment ago: an hour is kept unless told otherwise.
-    expect(await lab.ended({ kind: 'image.prune', nodes })).toMatchObject({ state: 'converged' })
+  it('prunes unused images on reachable nodes, and reports the unreachable node', async () => {
+    // By default, images that were used in the last hour are kept.
+    expect(await lab.runToEnd({ kind: 'image.prune', nodes })).toMatchObject({ state: 'converged' })
     expect(imagesOn(1).join()).toContain(digests.chatty)
 
     dockerOn(2, 'create', '--name', 'made', `${registry}/chatty:1.0`)
     labScript('cut', 'node3')
     try {
-      const operation = await lab.ended({ kind: 'image.prune', nodes, keepHours: 0 }, 120_000)
+      const operation = await lab.runToEnd({ kind: 'image.prune', nodes, keepHours: 0 }, 120_000)
       expect(operation.state).toBe('failed')
       expect(operation.error?.message).toContain('node3')
       expect(operation.steps.map(({ state }) => state)).toEqual(['done', 'done', 'failed'])
@@ -69,7 +70,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
       labScript('heal', 'node3')
     }
     expect(imagesOn(1).join()).not.toContain(digests.chatty)
-    // A container that was made and never started needs its image, too.
+    // A container that was created but never started still needs its image.
     expect(imagesOn(2).join()).toContain(digests.chatty)
     for (const node of [1, 2]) {
       expect(imagesOn(node).join()).toContain(digests.web1)
@@ -77,7 +78,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     }
   })
 
-  it('leaves a rollback all that it needs, even without the registry', async () => {
+  it('keeps the images for a rollback, so it works without the registry', async () => {
     expect(dockerOn(1, 'ps', '-aq', '--filter', 'status=exited')).toBe('')
     labScript(
       'exec',
@@ -87,7 +88,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
       'cp /etc/hosts /etc/hosts.was; sed -i s/registry.lab/gone.lab/ /etc/hosts',
     )
     try {
-      const operation = await lab.ended({ kind: 'service.rollback', service: 'app' }, 120_000)
+      const operation = await lab.runToEnd({ kind: 'service.rollback', service: 'app' }, 120_000)
       expect(operation.state).toBe('converged')
       expect(dockerOn(1, 'ps', '--format', '{{.Image}}')).toContain('web:1.0')
     } finally {

@@ -1,13 +1,13 @@
-// What reads a node's counters, whichever way there is.
+// Picks the best available way to read a node's counters.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Reading } from './counters.ts'
 import { demoReader } from './demoReader.ts'
 import { EngineReader } from './engineReader.ts'
-import { shellReader } from './shellReader.ts'
+import { openShellReader } from './shellReader.ts'
 
-/** A task whose container runs on the node, as the swarm says. */
-export interface ContainerOfTask {
+/** A task that, according to the swarm, has a container on the node. */
+export interface TaskContainer {
   readonly id: string
   readonly serviceId: string
   readonly containerId: string
@@ -15,27 +15,27 @@ export interface ContainerOfTask {
 
 export interface Reader {
   /**
-   * May answer the same reading again where another one would cost too much.
-   * @throws AppError what keeps the node from answering; the reader is of no more use then
+   * May return the previous reading if a new one would be too expensive.
+   * @throws AppError if the node cannot be read. The reader is unusable afterward.
    */
-  read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<Reading>
+  read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading>
   close(): void
 }
 
-/** @throws AppError what keeps the node from being reached */
+/** @throws AppError if the node is unreachable */
 export async function openReader(host: Host, signal: AbortSignal): Promise<Reader> {
   if (host.simulated !== undefined) return demoReader(host)
   try {
-    return await shellReader(host, signal)
+    return await openShellReader(host, signal)
   } catch (error) {
-    const hasNone = error instanceof AppError && withoutShell.has(error.code)
-    if (!hasNone || signal.aborted) throw error
+    const lacksShell = error instanceof AppError && NO_SHELL_CODES.has(error.code)
+    if (!lacksShell || signal.aborted) throw error
     return new EngineReader(await host.engine(signal), error)
   }
 }
 
-/** The engine is asked instead. */
-const withoutShell: ReadonlySet<string> = new Set([
+/** After these errors, fall back to Docker's stats API. */
+const NO_SHELL_CODES: ReadonlySet<string> = new Set([
   'host.noShell',
   'host.commandFailed',
   'nodeLink.otherMachine',

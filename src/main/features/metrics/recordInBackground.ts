@@ -1,16 +1,16 @@
-// Records the figures of saved clusters while nobody looks, so that there is a past to look at.
+// Records the metrics of saved clusters in the background, so that charts have a history.
 import type { Lease } from '../../core/store/lease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Log } from '../../core/deps.ts'
 import type { History } from './history/history.ts'
 import type { Metrics } from './metrics.ts'
 
-export interface RecordingParts {
+export interface BackgroundRecordingDeps {
   readonly metrics: Pick<Metrics, 'record'>
   readonly history: Pick<History, 'setWrites'>
-  /** Whose figures are recorded, as `chosenOf` chooses them. */
+  /** The connections to record, from `selectClusters`. */
   readonly chosen: () => ReadonlySet<string>
-  /** One program at a time records. */
+  /** Only one process records at a time. */
   readonly lease: Lease
   readonly log: Log
 }
@@ -18,15 +18,15 @@ export interface RecordingParts {
 /** Also the delay before recording starts, so that it does not slow down startup. */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
- * Each node keeps a connection open, often through one jump host for all. Clusters that somebody looked at last come first;
- * those beyond are recorded while somebody looks.
+ * Each node needs an open connection, often through a shared jump host. Recently viewed clusters have
+ * priority. Clusters over the limit are recorded only while they are watched.
  */
-export const mostNodes = 60
+export const MAX_BACKGROUND_NODES = 60
 
-/** @returns how to stop */
-export function recordInBackground(parts: RecordingParts): () => void {
-  const { metrics, history, lease } = parts
-  const choose = (): void => metrics.record(lease.held ? parts.chosen() : new Set())
+/** @returns a function that stops recording */
+export function recordInBackground(deps: BackgroundRecordingDeps): () => void {
+  const { metrics, history, lease } = deps
+  const choose = (): void => metrics.record(lease.held ? deps.chosen() : new Set())
   history.setWrites(lease.held)
   const stopListening = lease.onChange(() => {
     history.setWrites(lease.held)
@@ -34,7 +34,7 @@ export function recordInBackground(parts: RecordingParts): () => void {
   })
   const stopJob = startPeriodicJob({
     intervalMs: CHOOSE_INTERVAL_MS,
-    log: parts.log,
+    log: deps.log,
     failureMessage: 'Metrics could not be recorded',
     run: choose,
   })
@@ -44,14 +44,17 @@ export function recordInBackground(parts: RecordingParts): () => void {
   }
 }
 
-/** The first, however big, and as many others as fit, in their order. @param sizeOf nodes of a cluster */
-export function chosenOf(connectionIds: readonly string[], sizeOf: (id: string) => number): Set<string> {
-  let left = mostNodes
+/** Selects the first cluster regardless of size, then as many others as fit. @param sizeOf the node count */
+export function selectClusters(
+  connectionIds: readonly string[],
+  sizeOf: (id: string) => number,
+): Set<string> {
+  let budget = MAX_BACKGROUND_NODES
   return new Set(
     connectionIds.filter((id, at) => {
       const size = Math.max(1, sizeOf(id))
-      if (size > left && at > 0) return false
-      left -= size
+      if (size > budget && at > 0) return false
+      budget -= size
       return true
     }),
   )

@@ -1,40 +1,41 @@
-// What making and removing networks would do. Pure.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { nodesNetworkFault } from '../../../shared/network/networkCheck.ts'
-import { comesBack, consequence, listed } from '../../core/actions/consequence.ts'
+import { findNodeSubnetConflict } from '../../../shared/network/networkCheck.ts'
+import { recreatedByStackWarning, consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import {
   checkNetwork,
-  refuseAttached,
+  assertRemovable,
   type CreateNetworkAction,
-  type NetworkScene,
+  type NetworkContext,
 } from './networkActions.ts'
 
-/** Errors: `object.name`, `input.invalid` at the field. */
+/** Errors: see `checkNetwork`. */
 export function createNetworkPreview(
   action: CreateNetworkAction,
-  present: readonly Network[],
+  existing: readonly Network[],
   nodes: readonly SwarmNode[],
 ): PreviewBody {
-  checkNetwork(action, present)
+  checkNetwork(action, existing)
   const { name, encrypted, attachable, internal, ingress, subnets } = action
-  const traits: Consequence[] = [
-    ...(ingress ? [consequence('ok', 'Ports are published through it, on every node.')] : []),
+  const consequences: Consequence[] = [
+    ...(ingress
+      ? [consequence('ok', 'It carries the traffic for ports that are published on every node.')]
+      : []),
     ...(subnets.length === 0
       ? [consequence('idle', 'The swarm picks a free subnet from its address pools.')]
-      : [consequence('idle', `Its addresses come from ${listed(subnets.map(({ subnet }) => subnet))}.`)]),
+      : [consequence('idle', `Its addresses come from ${formatList(subnets.map(({ subnet }) => subnet))}.`)]),
     ...subnets.flatMap(({ subnet }) => {
-      const fault = nodesNetworkFault(subnet, nodes)
-      return fault === null ? [] : [consequence('warn', fault)]
+      const problem = findNodeSubnetConflict(subnet, nodes)
+      return problem === null ? [] : [consequence('warn', problem)]
     }),
     ...(encrypted
       ? [
           consequence(
             'hold',
             'Traffic between nodes is encrypted.',
-            'Every node must pass IP protocol 50 (ESP); it costs some throughput.',
+            'Every node must allow IP protocol 50 (ESP). Encryption reduces throughput somewhat.',
           ),
         ]
       : []),
@@ -42,17 +43,17 @@ export function createNetworkPreview(
       ? [
           consequence(
             'hold',
-            'It leads nowhere else.',
-            'Tasks in it reach each other, and nothing outside of it through it.',
+            'It has no external access.',
+            'Tasks can use it to reach each other, but nothing outside the network.',
           ),
         ]
       : []),
-    ...(attachable ? [consequence('idle', 'Containers started by hand may join it too.')] : []),
+    ...(attachable ? [consequence('idle', 'Standalone containers can attach to it.')] : []),
   ]
   return {
     title: `Create network ${name}?`,
     intro: '',
-    consequences: traits,
+    consequences,
     confirm: 'Create network',
     destructive: false,
     typedName: null,
@@ -60,10 +61,10 @@ export function createNetworkPreview(
   }
 }
 
-/** Errors: `object.inUse`, `input.invalid` for one that the engine keeps. */
-export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
-  refuseAttached(scene)
-  const { name, stack, ingress } = scene.network
+/** Errors: `object.inUse`, or `input.invalid` for a predefined network. */
+export function removeNetworkPreview(context: NetworkContext): PreviewBody {
+  assertRemovable(context)
+  const { name, stack, ingress } = context.network
   return {
     subject: name,
     title: `Remove ${name}?`,
@@ -74,17 +75,19 @@ export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
         ? [
             consequence(
               'bad',
-              'No port can be published through the routing mesh any more.',
-              `Until another ingress network is made${scene.again === null ? '' : ', as by undoing this'}.`,
+              'Ports can no longer be published through the routing mesh.',
+              `This lasts until you create another ingress network${context.recreateAction === null ? '' : ' or undo the removal'}.`,
             ),
           ]
         : []),
-      ...(stack === null ? [] : [comesBack(stack)]),
+      ...(stack === null ? [] : [recreatedByStackWarning(stack)]),
     ],
     confirm: `Remove ${name}`,
     destructive: true,
-    typedName: scene.again === null ? name : null,
+    typedName: context.recreateAction === null ? name : null,
     note:
-      scene.again === null ? 'Cannot be undone.' : 'Can be undone: it is made again with the same settings.',
+      context.recreateAction === null
+        ? 'Cannot be undone.'
+        : 'Can be undone: the network is recreated with the same settings.',
   }
 }

@@ -1,45 +1,50 @@
-// What a drain that waits would do.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { liveTasks, movedMeanwhile } from '../services/index.ts'
-import { nodeInCommands } from './nodeInCommands.ts'
-import { lastActive, managerStays } from './availabilityPreview.ts'
-import { consequence, counted } from '../../core/actions/consequence.ts'
-import type { Work } from '../../core/jobs/inPortions.ts'
-import { drainPlan, type DrainPlan, type DrainScene } from './drainPlan.ts'
-import { emptying, placesOf } from './drainWords.ts'
+import { liveTasks, staleValueError } from '../services/index.ts'
+import { getNodeReference } from './nodeCommands.ts'
+import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'
+import { consequence, pluralize } from '../../core/actions/consequence.ts'
+import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
+import { planDrain, type DrainPlan, type DrainContext } from './drainPlan.ts'
+import { describeDrain, toPlacementRows } from './drainEffects.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 export type DrainAction = ActionOf<'node.drain'>
 
-/** Errors: `engine.conflict` where the availability is another than `from` by now. */
-export function* drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainScene): Work<PreviewBody> {
-  const { node } = scene
+/** Errors: `engine.conflict` if the availability no longer matches `from`. */
+export function* drainPreview(
+  { from, scaleUpFirst }: DrainAction,
+  context: DrainContext,
+): SliceableWork<PreviewBody> {
+  const { node } = context
   const { hostname } = node
-  refuseMoved(node, from)
-  const plan = yield* drainPlan(scene)
-  const here = liveTasks(scene.tasks).filter(({ nodeId }) => nodeId === node.id).length
+  assertAvailabilityUnchanged(node, from)
+  const plan = yield* planDrain(context)
+  const taskCount = liveTasks(context.tasks).filter(({ nodeId }) => nodeId === node.id).length
   const common = {
     subject: hostname,
     title: `Drain ${hostname}?`,
     intro: '',
-    commands: drainCommands(nodeInCommands(node, scene.nodes.values()), scaleUpFirst ? plan.scaleUps : []),
+    commands: drainCommands(
+      getNodeReference(node, context.nodes.values()),
+      scaleUpFirst ? plan.scaleUps : [],
+    ),
     confirm: `Drain ${hostname}`,
-    destructive: here > 0,
+    destructive: taskCount > 0,
     typedName: null,
-    places: placesOf(plan),
+    places: toPlacementRows(plan),
   }
   if (node.availability === 'drain') {
     return {
       ...common,
       consequences: [
-        here === 0
-          ? consequence('idle', 'Nothing changes.', `${hostname} is drained already.`)
+        taskCount === 0
+          ? consequence('idle', 'Nothing changes.', `${hostname} is already drained.`)
           : consequence(
               'hold',
-              `${counted(here, 'task')} ${here === 1 ? 'has' : 'have'} yet to leave.`,
-              `${hostname} is set to drain already; this waits until it is empty.`,
+              `${pluralize(taskCount, 'task')} ${taskCount === 1 ? 'is' : 'are'} still on the node.`,
+              `${hostname} is already set to drain. Swarmdeck waits until it is empty.`,
             ),
       ],
       note: 'Can be undone with Activate.',
@@ -48,22 +53,24 @@ export function* drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainS
   return {
     ...common,
     consequences: [
-      ...emptying(node, plan, scaleUpFirst),
-      ...lastActive(scene, scene.together),
-      ...managerStays(node),
-      consequence('hold', 'It takes no new ones until it is activated.'),
+      ...describeDrain(node, plan, scaleUpFirst),
+      ...describeLastActiveNodes(context, context.together),
+      ...describeManagerDrain(node),
+      consequence('hold', 'It accepts no new tasks until it is activated.'),
     ],
     note: 'Can be undone with Activate; tasks that moved stay where they are.',
   }
 }
 
-export function refuseMoved({ hostname, availability }: SwarmNode, from: DrainAction['from']): void {
+export function assertAvailabilityUnchanged(
+  { hostname, availability }: SwarmNode,
+  from: DrainAction['from'],
+): void {
   if (from !== undefined && from !== availability) {
-    throw movedMeanwhile(`The availability of ${hostname}`, from, availability)
+    throw staleValueError(`The availability of ${hostname}`, from, availability)
   }
 }
 
-/** The commands that do the same. @param node as commands call it */
 export function drainCommands(node: string, scaleUps: DrainPlan['scaleUps']): string[] {
   const set = (availability: string): string =>
     shellLine(['docker', 'node', 'update', '--availability', availability, node])

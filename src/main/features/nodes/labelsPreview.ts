@@ -1,21 +1,21 @@
-// What changing a node's labels would do: which services may come, and which must go.
+// Previews a label change: which services become eligible for the node, and which have to leave it.
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { NodeScene } from './availabilityPreview.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { NodeContext } from './availabilityPreview.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
 
 /** @param after the labels the node would have */
 export function labelsPreview(
   after: Readonly<Record<string, string>>,
-  { node, tasks, services }: Pick<NodeScene, 'node' | 'tasks' | 'services'>,
+  { node, tasks, services }: Pick<NodeContext, 'node' | 'tasks' | 'services'>,
 ): Omit<ActionPreview, 'commands' | 'asOf'> {
   const { added, changed, removed } = labelChanges(node.labels, after)
   const touched = new Set([...added, ...changed, ...removed])
-  const effects = effectsOn({ ...node, labels: { ...after } })
+  const effects = describeEffects({ ...node, labels: { ...after } })
   return {
     title: `Change the labels of ${node.hostname}?`,
     intro: '',
@@ -30,44 +30,44 @@ export function labelsPreview(
     confirm: `Change labels of ${node.hostname}`,
     destructive: effects.some(({ tone }) => tone === 'bad'),
     typedName: null,
-    note: touched.size === 0 ? null : 'Can be undone by setting the labels back.',
+    note: touched.size === 0 ? null : 'Can be undone by restoring the previous labels.',
   }
 
-  function effectsOn(next: SwarmNode): Consequence[] {
-    const depending = [...services.values()].filter(({ constraints }) =>
+  function describeEffects(next: SwarmNode): Consequence[] {
+    const dependents = [...services.values()].filter(({ constraints }) =>
       constraints.some((each) => touched.has(labelKeyOf(each) ?? '')),
     )
-    if (depending.length === 0) return [consequence('ok', 'No service depends on these labels.')]
-    return depending.map((service) => effectOn(service, next))
+    if (dependents.length === 0) return [consequence('ok', 'No service depends on these labels.')]
+    return dependents.map((service) => describeEffect(service, next))
   }
 
-  function effectOn(service: Service, next: SwarmNode): Consequence {
-    const did = meetsConstraints(node, service.constraints)
-    const will = meetsConstraints(next, service.constraints)
-    const rules = listed(service.constraints)
-    const here = liveTasks(tasks).filter(({ serviceId }) => serviceId === service.id).length
-    if (did && !will && here > 0) {
+  function describeEffect(service: Service, next: SwarmNode): Consequence {
+    const matchedBefore = meetsConstraints(node, service.constraints)
+    const matchesAfter = meetsConstraints(next, service.constraints)
+    const rules = formatList(service.constraints)
+    const taskCount = liveTasks(tasks).filter(({ serviceId }) => serviceId === service.id).length
+    if (matchedBefore && !matchesAfter && taskCount > 0) {
       return consequence(
         'bad',
-        `${service.name} leaves: ${counted(here, 'task')} ${here === 1 ? 'stops' : 'stop'} there.`,
+        `${service.name} leaves this node: ${pluralize(taskCount, 'task')} ${taskCount === 1 ? 'stops' : 'stop'}.`,
         `${node.hostname} no longer meets ${rules}.`,
       )
     }
-    if (did && !will)
-      return consequence('warn', `${service.name} can no longer run there.`, `It asks for ${rules}.`)
-    if (!did && will) {
+    if (matchedBefore && !matchesAfter)
+      return consequence('warn', `${service.name} can no longer run there.`, `It requires ${rules}.`)
+    if (!matchedBefore && matchesAfter) {
       return service.mode.kind === 'global'
         ? consequence('busy', `${service.name} starts a task there.`, `${node.hostname} now meets ${rules}.`)
         : consequence(
             'ok',
-            `${service.name} may run there.`,
-            `${node.hostname} now meets ${rules}; what runs elsewhere stays.`,
+            `${service.name} can now run there.`,
+            `${node.hostname} now meets ${rules}. Existing tasks do not move.`,
           )
     }
     return consequence(
       'idle',
-      `${service.name} asks for ${rules}.`,
-      will ? 'It may run there as before.' : 'It cannot run there, as before.',
+      `${service.name} requires ${rules}.`,
+      matchesAfter ? 'It can still run there.' : 'It still cannot run there.',
     )
   }
 }

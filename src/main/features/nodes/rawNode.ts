@@ -1,21 +1,21 @@
-// A node exactly as the engine gave it, and changing one field of its spec (with re-read and re-apply, as services).
+// Reads a node exactly as Docker returns it, and updates its spec with retries on version conflicts.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { gaveUp, patiently } from '../../core/state/leaderless.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderless.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
-/** The very object as it came: a record would leave out a label named __proto__, and the update would drop it. */
-const textMap = z.custom<Readonly<Record<string, string>>>(
-  (given) =>
-    typeof given === 'object' &&
-    given !== null &&
-    Object.values(given).every((value) => typeof value === 'string'),
+/** Keeps the original object. `z.record` would omit a label named __proto__, and the update would delete it. */
+const stringMap = z.custom<Readonly<Record<string, string>>>(
+  (input) =>
+    typeof input === 'object' &&
+    input !== null &&
+    Object.values(input).every((value) => typeof value === 'string'),
 )
 
 const rawNode = z.looseObject({
@@ -23,7 +23,7 @@ const rawNode = z.looseObject({
   Version: z.looseObject({ Index: z.number() }),
   Spec: z.looseObject({
     Availability: z.string().nullish(),
-    Labels: textMap.nullish(),
+    Labels: stringMap.nullish(),
     Role: z.string().nullish(),
   }),
   Description: z.looseObject({ Hostname: z.string().nullish() }).nullish(),
@@ -31,33 +31,37 @@ const rawNode = z.looseObject({
 export type RawNode = z.infer<typeof rawNode>
 export type RawNodeSpec = RawNode['Spec']
 
-/** How long the engine may give up on a change, after 20 s each time, before its reader is told; milliseconds. */
-const patienceMs = 120_000
-const attempts = 6
+/** How long to keep retrying while Docker times out, which it does after 20 s per attempt. */
+const UPDATE_TIMEOUT_MS = 120_000
+const MAX_ATTEMPTS = 6
 
 /** GET /nodes/{id or name}. Errors: `engine.notFound`. */
 export async function readNode(engine: Engine, reference: string, signal: AbortSignal): Promise<RawNode> {
-  const answer = await inspectNode(engine, reference, signal)
-  const parsed = rawNode.safeParse(answer)
+  const response = await inspectNode(engine, reference, signal)
+  const parsed = rawNode.safeParse(response)
   if (!parsed.success) {
-    throw new AppError('docker.notAnEngine', `The answer about node ${reference} is not one of an engine.`, {
-      cause: parsed.error,
-    })
+    throw new AppError(
+      'docker.notAnEngine',
+      `The host returned an invalid Docker API response for node ${reference}.`,
+      {
+        cause: parsed.error,
+      },
+    )
   }
   return parsed.data
 }
 
-/** POST /nodes/{id}/update. `apply` answers the whole new spec, or throws; answers the node as it was. */
+/** `apply` returns the complete new spec, or throws. Returns the node as it was before the update. */
 export async function changeNode(
   engine: Engine,
   reference: string,
   apply: (node: RawNode) => RawNodeSpec,
   signal: AbortSignal,
 ): Promise<RawNode> {
-  const deadline = Date.now() + patienceMs
+  const deadline = Date.now() + UPDATE_TIMEOUT_MS
   let sent: { readonly before: RawNode; readonly spec: RawNodeSpec } | null = null
   for (let attempt = 1; ; attempt += 1) {
-    const before = await patiently(() => readNode(engine, reference, signal), signal)
+    const before = await retryDuringElection(() => readNode(engine, reference, signal), signal)
     if (sent !== null && isDeepStrictEqual(before.Spec, sent.spec)) return sent.before
     const spec = apply(before)
     const about = `node ${hostnameOf(before)}`
@@ -75,19 +79,19 @@ export async function changeNode(
       )
       return before
     } catch (error) {
-      // While managers find to each other the engine gives up on a change, which it may have made or not: the node is read
-      // again, and where it is as was asked, that was this change and nobody else's.
-      if (gaveUp(error) && Date.now() < deadline) {
+      // While the managers reconnect, Docker can time out on an update that it may still have applied. If the
+      // next read shows the requested spec, treat that as success instead of as someone else's change.
+      if (isManagerTimeout(error) && Date.now() < deadline) {
         sent = { before, spec }
         attempt -= 1
         await wait(500, undefined, { signal })
         continue
       }
-      if (!isOutOfSequence(error)) throw swarmError(error, about)
-      if (attempt === attempts) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, about)
+      if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
-          `${hostnameOf(before)} keeps being changed by someone else; ${attempts} attempts came too late.`,
+          `Could not update ${hostnameOf(before)} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
           { cause: error },
         )
       }

@@ -1,4 +1,3 @@
-// What restarting services so that their tasks spread anew would do.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -7,42 +6,52 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { Load } from '../../../shared/swarm/placement.ts'
 import { spreadOf } from '../../../shared/swarm/unevenServices.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { leavesGap, pace, type SpecFacts } from '../services/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 export type RebalanceAction = ActionOf<'cluster.rebalance'>
 
-export interface RebalanceScene {
-  /** Those asked for, as far as they are there. */
+export interface RebalanceContext {
+  /** The requested services that still exist. */
   readonly services: readonly Service[]
   readonly nodes: readonly SwarmNode[]
-  /** Their tasks that have not ended, by service. */
+  /** Unfinished tasks, by service id. */
   readonly tasks: ReadonlyMap<string, readonly Task[]>
-  /** What the tasks of all services hold, by node. */
+  /** Resources reserved by the tasks of all services, by node id. */
   readonly loads: ReadonlyMap<string, Load>
   readonly facts: ReadonlyMap<string, SpecFacts>
 }
 
-const mostServices = 10
+const MAX_LISTED_SERVICES = 10
 
-export function rebalancePreview({ services: asked }: RebalanceAction, scene: RebalanceScene): PreviewBody {
-  const { services } = scene
-  const gone = asked.length - services.length
+export function rebalancePreview(
+  { services: requested }: RebalanceAction,
+  context: RebalanceContext,
+): PreviewBody {
+  const { services } = context
+  const missingCount = requested.length - services.length
   const [only] = services
-  const name = services.length === 1 && only !== undefined ? only.name : counted(services.length, 'service')
-  const rest = services.length - mostServices
+  const name = services.length === 1 && only !== undefined ? only.name : pluralize(services.length, 'service')
+  const rest = services.length - MAX_LISTED_SERVICES
   return {
     title: `Rebalance ${name}?`,
     intro:
       services.length > 1
-        ? 'They are restarted one after the other, so that their tasks are placed anew.'
-        : 'It is restarted, so that its tasks are placed anew.',
+        ? 'The services are restarted one at a time, so that Docker redistributes their tasks.'
+        : 'The service is restarted, so that Docker redistributes its tasks.',
     consequences: [
-      ...services.slice(0, rest > 1 ? mostServices : services.length).flatMap((each) => restart(each, scene)),
+      ...services
+        .slice(0, rest > 1 ? MAX_LISTED_SERVICES : services.length)
+        .flatMap((each) => describeRestart(each, context)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services restart.`)] : []),
-      ...(gone > 0
-        ? [consequence('idle', `${counted(gone, 'service')} ${gone === 1 ? 'is' : 'are'} gone meanwhile.`)]
+      ...(missingCount > 0
+        ? [
+            consequence(
+              'idle',
+              `${pluralize(missingCount, 'service')} no longer ${missingCount === 1 ? 'exists' : 'exist'}.`,
+            ),
+          ]
         : []),
     ],
     commands: rebalanceCommands(services.map((each) => each.name)),
@@ -53,38 +62,39 @@ export function rebalancePreview({ services: asked }: RebalanceAction, scene: Re
   }
 }
 
-/** The commands that do the same. */
 export const rebalanceCommands = (services: readonly string[]): string[] =>
   services.map((each) => shellLine(['docker', 'service', 'update', '--force', each]))
 
-function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScene): Consequence[] {
+function describeRestart(service: Service, { nodes, tasks, loads, facts }: RebalanceContext): Consequence[] {
   const { name } = service
-  const own = (tasks.get(service.id) ?? []).filter(({ phase }) => phase === 'running' || phase === 'starting')
-  const why = unfit(service)
-  if (why !== null) return [consequence('idle', `${name} is left out.`, why)]
-  if (own.length === 0) return [consequence('idle', `${name} runs no task.`)]
+  const activeTasks = (tasks.get(service.id) ?? []).filter(
+    ({ phase }) => phase === 'running' || phase === 'starting',
+  )
+  const skipReason = getSkipReason(service)
+  if (skipReason !== null) return [consequence('idle', `${name} is skipped.`, skipReason)]
+  if (activeTasks.length === 0) return [consequence('idle', `${name} has no running tasks.`)]
   const spec = facts.get(service.id)
-  const { spread, moves } = spreadOf(service, nodes, own, loads)
-  const where = listed(
+  const { spread, moves } = spreadOf(service, nodes, activeTasks, loads)
+  const distribution = formatList(
     spread.map((each) => `${each.tasks === 0 ? 'none' : each.tasks} on ${each.node.hostname}`),
     6,
   )
-  const count = `${counted(own.length, 'task')} of ${name} ${own.length === 1 ? 'restarts' : 'restart'}`
+  const count = `${pluralize(activeTasks.length, 'task')} of ${name} ${activeTasks.length === 1 ? 'restarts' : 'restart'}`
   const volumes = spec?.localVolumes ?? []
   const paths = spec?.hostPaths ?? []
   return [
     consequence(
       'busy',
-      `${count}${spec === undefined ? '' : pace(own.length, spec.update)}.`,
+      `${count}${spec === undefined ? '' : formatPace(activeTasks.length, spec.update)}.`,
       moves === 0
-        ? `Already balanced: ${where}.`
-        : `Now ${where}; about ${moves} of them ${moves === 1 ? 'moves' : 'move'}.`,
+        ? `Already balanced: ${distribution}.`
+        : `Now ${distribution}; about ${moves} of them ${moves === 1 ? 'moves' : 'move'}.`,
     ),
-    ...(spec !== undefined && leavesGap(own.length, spec.update)
+    ...(spec !== undefined && causesDowntime(activeTasks.length, spec.update)
       ? [
           consequence(
             'warn',
-            `${name} serves nothing in between.`,
+            `${name} is unavailable during the restart.`,
             'All of its old tasks stop before the first new one runs.',
           ),
         ]
@@ -94,7 +104,7 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
           consequence(
             'warn',
             `Local volumes of ${name} stay where they are.`,
-            `A task that moves finds an empty ${listed(volumes)}.`,
+            `A task that moves starts with an empty ${formatList(volumes)}.`,
           ),
         ]
       : []),
@@ -102,23 +112,24 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
       ? [
           consequence(
             'warn',
-            `Data of ${name} in host paths stays where it is.`,
-            `Every node that it may run on must have ${listed(paths)}.`,
+            `Host path data of ${name} does not move.`,
+            `Every node that it can run on must have ${formatList(paths)}.`,
           ),
         ]
       : []),
   ]
 }
 
-/** Why a restart would not spread it; null where it may. */
-export function unfit({
+/** Returns why a restart would not rebalance the service, or null if it might. */
+export function getSkipReason({
   mode,
   health,
   spreadOver,
 }: Pick<Service, 'mode' | 'health' | 'spreadOver'>): string | null {
-  if (mode.kind === 'global') return 'It is global: one task runs on every node that fits.'
+  if (mode.kind === 'global') return 'It is global: one task runs on every eligible node.'
   if (mode.kind !== 'replicated') return 'It is a job.'
-  if (spreadOver.length > 0) return `It is spread over ${listed(spreadOver)} first, not over nodes.`
-  if (health === 'updating' || health === 'rollingBack') return 'Its update is under way.'
+  if (spreadOver.length > 0)
+    return `Its placement preference spreads it by ${formatList(spreadOver)} instead of by node.`
+  if (health === 'updating' || health === 'rollingBack') return 'Its update is in progress.'
   return health === 'paused' ? 'Its update is paused.' : null
 }

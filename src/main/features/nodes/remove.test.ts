@@ -1,36 +1,46 @@
-// What taking a node out of the swarm is said to do, and when it is refused.
 import { expect, test } from 'vitest'
-import { atOnce } from '../../../testing/inPortionsFixture.ts'
+import { runToCompletion } from '../../../testing/runToCompletion.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import type { Reach } from './reach.ts'
+import type { NodeReachability } from './reachability.ts'
 import { removePreview } from './removePreview.ts'
-import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import {
+  requirementsOf,
+  byId,
+  manager,
+  nodeOf,
+  serviceOf,
+  taskOf,
+} from '../../../testing/services/swarmFixtures.ts'
 
-const reached: Reach = { kind: 'reached', address: 'root@10.0.0.13' }
-const missing: Reach = {
+const reached: NodeReachability = { kind: 'reached', address: 'root@10.0.0.13' }
+const missing: NodeReachability = {
   kind: 'failed',
-  error: new AppError('nodeLink.none', 'No way to this node can be guessed from this connection.'),
+  error: new AppError('nodeLink.none', 'No route to this node is known.'),
 }
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
-function sceneOf(at: string, all = [manager('node1'), nodeOf('node2'), nodeOf('node3')]) {
+function createContext(hostname: string, all = [manager('node1'), nodeOf('node2'), nodeOf('node3')]) {
   const nodes = byId(all)
   const mount = { Type: 'volume', Source: 'pg', Target: '/d' }
   return {
-    node: nodes.get(`id-${at}`) ?? nodeOf(at),
+    node: nodes.get(`id-${hostname}`) ?? nodeOf(hostname),
     nodes,
     together: new Set<string>(),
-    services: byId([serviceOf('web', asking({ ContainerSpec: { Mounts: [mount] } }))]),
+    services: byId([serviceOf('web', requirementsOf({ ContainerSpec: { Mounts: [mount] } }))]),
     tasks: [taskOf('web.1', 'node3')],
     connected: 'id-node1',
   }
 }
-const ask = (scene: ReturnType<typeof sceneOf>, reach: Reach | null, force = false) =>
-  atOnce(removePreview({ kind: 'node.remove', node: scene.node.id, force }, scene, reach))
-const said = (...args: Parameters<typeof ask>) =>
-  ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+const getPreview = (
+  context: ReturnType<typeof createContext>,
+  reachability: NodeReachability | null,
+  force = false,
+) =>
+  runToCompletion(removePreview({ kind: 'node.remove', node: context.node.id, force }, context, reachability))
+const previewLines = (...args: Parameters<typeof getPreview>) =>
+  getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 
-test('a worker is emptied, told to leave over its link, and removed; what stays is named', () => {
-  expect(ask(sceneOf('node3'), reached)).toMatchObject({
+test('a worker is drained, leaves and is removed, and the preview lists the data that stays', () => {
+  expect(getPreview(createContext('node3'), reached)).toMatchObject({
     title: 'Remove node3 from the swarm?',
     confirm: 'Remove node3',
     typedName: 'node3',
@@ -43,117 +53,149 @@ test('a worker is emptied, told to leave over its link, and removed; what stays 
     places: [{ service: 'web', to: ['node1', 'node2'] }],
     note: 'Cannot be undone.',
   })
-  expect(said(sceneOf('node3'), reached)).toEqual([
+  expect(previewLines(createContext('node3'), reached)).toEqual([
     '1 task moves. web',
-    'web will be down briefly. All its tasks are here, and stop before others start.',
-    'node3 leaves the swarm. Its own engine is told, over root@10.0.0.13.',
-    'Images, volumes and stopped containers stay on the machine. Among them pg: its task finds an empty one elsewhere.',
-    'The swarm forgets the node and its labels. It can join again, as a new node.',
+    'web will be down briefly. All its tasks are on this node and stop before their replacements start.',
+    'node3 leaves the swarm. Swarmdeck sends the command to root@10.0.0.13.',
+    'Images, volumes and stopped containers stay on the server. This includes pg: its task starts with an empty volume on another node.',
+    'The node’s entry and labels are deleted. The server can rejoin as a new node.',
   ])
 })
 
-test('one that never got among the managers, though it has their role, is not demoted', () => {
-  const half = nodeOf('node3', { role: 'manager', state: 'unknown' })
-  const preview = ask(sceneOf('node3', [manager('node1'), manager('node2'), half]), missing, true)
+test('does not demote a node that has the manager role but never joined the managers', () => {
+  const halfPromoted = nodeOf('node3', { role: 'manager', state: 'unknown' })
+  const preview = getPreview(
+    createContext('node3', [manager('node1'), manager('node2'), halfPromoted]),
+    missing,
+    true,
+  )
   expect(preview.commands).toEqual(['docker node rm --force node3'])
 })
 
-test('a manager is demoted first, its quorum said', () => {
-  const preview = ask(sceneOf('node3', threeManagers), reached)
+test('demotes a manager first and describes the quorum', () => {
+  const preview = getPreview(createContext('node3', threeManagers), reached)
   expect(preview.intro).toBe('node3 is one of 3 managers.')
-  expect(preview.consequences[0]?.text).toBe('2 managers stay, and both are needed.')
+  expect(preview.consequences[0]?.text).toBe('2 managers remain, and both are needed for a quorum.')
   expect(preview.commands![0]).toBe('docker node demote node3')
 })
 
-test('where the quorum would break it is refused, and by force said', () => {
-  const scene = sceneOf('node3', [manager('node1'), manager('node2', { state: 'down' }), manager('node3')])
-  expect(() => ask(scene, reached)).toThrow(expect.objectContaining({ code: 'swarm.quorumAtRisk' }))
-  expect(said(scene, reached, true)[0]).toMatch(/^The swarm may lose its quorum\./)
+test('refuses to break the quorum, and warns if forced', () => {
+  const context = createContext('node3', [
+    manager('node1'),
+    manager('node2', { state: 'down' }),
+    manager('node3'),
+  ])
+  expect(() => getPreview(context, reached)).toThrow(expect.objectContaining({ code: 'swarm.quorumAtRisk' }))
+  expect(previewLines(context, reached, true)[0]).toMatch(/^The swarm may lose its quorum\./)
 })
 
-test('a manager that is down goes without force: nothing more is lost with it', () => {
-  const scene = sceneOf('node3', [manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
-  expect(ask(scene, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
-  expect(said(scene, null)).toContain(
-    'node3 is down, so nobody tells it. If it comes back, it still believes that it is in the swarm: run docker swarm leave --force there.',
+test('removes a down manager without force', () => {
+  const context = createContext('node3', [
+    manager('node1'),
+    manager('node2'),
+    manager('node3', { state: 'down' }),
+  ])
+  expect(getPreview(context, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
+  expect(previewLines(context, null)).toContain(
+    'node3 is down and cannot be told to leave. If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.',
   )
 })
 
-test('one that is down only for the managers leaves by force, over its link', () => {
-  const scene = sceneOf('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
-  expect(ask(scene, reached).commands).toEqual([
+test('forces a node to leave if it is down but directly reachable', () => {
+  const context = createContext('node3', [
+    manager('node1'),
+    nodeOf('node2'),
+    nodeOf('node3', { state: 'down' }),
+  ])
+  expect(getPreview(context, reached).commands).toEqual([
     'ssh root@10.0.0.13 docker swarm leave --force',
     'docker node rm node3',
   ])
-  expect(said(scene, reached)).toContain(
-    'node3 is down only for the managers: it still runs, and leaves by force. Its own engine is told, over root@10.0.0.13. The containers that it still has of the swarm stop.',
+  expect(previewLines(context, reached)).toContain(
+    'node3 is reported as down but is still running, so it is forced to leave. Swarmdeck sends the command to root@10.0.0.13. Its remaining swarm containers stop.',
   )
 })
 
-test('one that is down says why it cannot be told', () => {
-  const scene = sceneOf('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
-  const failed = (code: ErrorCode): Reach => ({ kind: 'failed', error: new AppError(code, 'So it is.') })
-  const back = 'If it comes back, it still believes that it is in the swarm'
-  expect(said(scene, failed('ssh.authFailed')).join()).toContain(`nobody tells it. So it is. ${back}`)
+test('explains why a down node cannot be told to leave', () => {
+  const context = createContext('node3', [
+    manager('node1'),
+    nodeOf('node2'),
+    nodeOf('node3', { state: 'down' }),
+  ])
+  const failed = (code: ErrorCode): NodeReachability => ({
+    kind: 'failed',
+    error: new AppError(code, 'Sample error.'),
+  })
+  const warning = 'If it comes back, it will still consider itself a member'
+  expect(previewLines(context, failed('ssh.authFailed')).join()).toContain(
+    `cannot be told to leave. Sample error. ${warning}`,
+  )
   const locked = new AppError('nodeLink.otherMachine', 'It does not say.', {
     details: { nodeId: '', state: 'locked' },
   })
-  expect(said(scene, { kind: 'failed', error: locked }).join()).toContain(`nobody tells it. ${back}`)
+  expect(previewLines(context, { kind: 'failed', error: locked }).join()).toContain(
+    `cannot be told to leave. ${warning}`,
+  )
 })
 
-test('nobody is sent to a machine that is another node by now: it would leave in its place', () => {
+test('does not suggest docker swarm leave if the server is now a different node', () => {
   const old = nodeOf('node3', { state: 'down' })
   const other = new AppError('nodeLink.otherMachine', '10.0.0.13 leads to node9, which is another node.')
-  const joinedAgain = 'Another entry has its name or address, as after joining again.'
-  for (const [others, reach, why] of [
+  const joinedAgain = 'Another node has the same name or address, probably because the server rejoined.'
+  for (const [others, reachability, reason] of [
     [[nodeOf('node3', { id: 'new', address: '10.0.0.9' })], missing, joinedAgain],
     [[nodeOf('db', { address: old.address })], missing, joinedAgain],
     [[], { kind: 'failed', error: other }, other.message],
   ] as const) {
-    const preview = said(sceneOf('node3', [manager('node1'), old, ...others]), reach)
-    expect(preview).toContain(`node3 is down, and only its entry goes. ${why} That one stays as it is.`)
+    const preview = previewLines(createContext('node3', [manager('node1'), old, ...others]), reachability)
+    expect(preview).toContain(
+      `node3 is down, so only its entry is removed. ${reason} The other node is not affected.`,
+    )
     expect(preview.join()).not.toContain('docker swarm leave')
   }
 })
 
-test('where names repeat, commands and advice name the node by its id', () => {
-  const scene = sceneOf('node3', [manager('node1'), nodeOf('node3'), nodeOf('node3', { id: 'new' })])
-  expect(ask(scene, reached).commands).toEqual([
+test('uses the node id in commands and hints if the hostname is ambiguous', () => {
+  const context = createContext('node3', [manager('node1'), nodeOf('node3'), nodeOf('node3', { id: 'new' })])
+  expect(getPreview(context, reached).commands).toEqual([
     'docker node update --availability drain id-node3',
     'ssh root@10.0.0.13 docker swarm leave',
     'docker node rm id-node3',
   ])
-  const where = 'docker swarm leave on the machine whose docker info shows NodeID id-node3.'
-  expect(said(scene, missing, true).join()).toContain(where)
+  const advice = 'docker swarm leave on the server whose docker info shows NodeID id-node3.'
+  expect(previewLines(context, missing, true).join()).toContain(advice)
 })
 
-test('a link that goes through a manager and to another port is written as ssh takes it', () => {
-  const through: Reach = { kind: 'reached', address: 'ops@10.0.0.13:2222 through root@a, root@b:22' }
-  expect(ask(sceneOf('node3'), through).commands![1]).toBe(
+test('includes jump hosts and the port in the ssh command', () => {
+  const through: NodeReachability = {
+    kind: 'reached',
+    address: 'ops@10.0.0.13:2222 through root@a, root@b:22',
+  }
+  expect(getPreview(createContext('node3'), through).commands![1]).toBe(
     'ssh -J root@a,root@b:22 -p 2222 ops@10.0.0.13 docker swarm leave',
   )
 })
 
-test('without a link it is refused with the reason, and by force says what is left undone', () => {
-  expect(() => ask(sceneOf('node3'), missing)).toThrow(
+test('refuses without a connection to the node, and lists the manual cleanup if forced', () => {
+  expect(() => getPreview(createContext('node3'), missing)).toThrow(
     expect.objectContaining({
       code: 'nodeLink.none',
-      message: 'node3 cannot be told to leave. No way to this node can be guessed from this connection.',
+      message: 'node3 cannot be told to leave. No route to this node is known.',
       details: { forcible: true },
     }),
   )
-  const forced = ask(sceneOf('node3'), missing, true)
+  const forced = getPreview(createContext('node3'), missing, true)
   expect(forced.commands).toEqual([
     'docker node update --availability drain node3',
     'docker node rm --force node3',
   ])
   expect(forced.consequences.map(({ text }) => text)).toContain(
-    'node3 goes on believing that it is in the swarm.',
+    'node3 will still consider itself a member of the swarm.',
   )
 })
 
-test('the node of the connection is not removed through itself, whatever is asked', () => {
-  expect(() => ask(sceneOf('node1', threeManagers), null, true)).toThrow(
+test('refuses to remove the connected node, even with force', () => {
+  expect(() => getPreview(createContext('node1', threeManagers), null, true)).toThrow(
     expect.objectContaining({ code: 'input.invalid', field: 'node' }),
   )
 })

@@ -1,96 +1,104 @@
-// What taking a node out of the swarm would do.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { lastActive } from './availabilityPreview.ts'
-import { nodeInCommands } from './nodeInCommands.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import type { Work } from '../../core/jobs/inPortions.ts'
-import { drainPlan, type DrainScene } from './drainPlan.ts'
-import { emptying, placesOf } from './drainWords.ts'
+import { describeLastActiveNodes } from './availabilityPreview.ts'
+import { getNodeReference } from './nodeCommands.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
+import { planDrain, type DrainContext } from './drainPlan.ts'
+import { describeDrain, toPlacementRows } from './drainEffects.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { demotionOf } from './quorum.ts'
-import { lead, shrinking } from './quorumWords.ts'
-import { isAnother, type Reach } from './reach.ts'
-import { removePlan, type RemoveAction, type RemovePlan, type RemoveScene } from './removePlan.ts'
+import { simulateDemotion } from './quorum.ts'
+import { describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
+import { isDifferentNode, type NodeReachability } from './reachability.ts'
+import { planRemoval, type RemoveAction, type RemovePlan, type RemoveContext } from './removePlan.ts'
 
-/** Errors: those of `removePlan`. */
+/** Errors: see `planRemoval`. */
 export function* removePreview(
   action: RemoveAction,
-  scene: DrainScene & RemoveScene,
-  reach: Reach | null,
-): Work<PreviewBody> {
-  const { node, nodes } = scene
+  context: DrainContext & RemoveContext,
+  reachability: NodeReachability | null,
+): SliceableWork<PreviewBody> {
+  const { node, nodes } = context
   const { hostname } = node
-  const plan = removePlan(action, scene, reach)
-  const demotion = demotionOf(nodes.values(), node.id)
-  const drained = yield* drainPlan(scene)
-  const address = reach?.kind === 'reached' ? reach.address : null
+  const plan = planRemoval(action, context, reachability)
+  const demotion = simulateDemotion(nodes.values(), node.id)
+  const drained = yield* planDrain(context)
+  const address = reachability?.kind === 'reached' ? reachability.address : null
   return {
     subject: hostname,
     title: `Remove ${hostname} from the swarm?`,
-    intro: plan.demote ? `${hostname} is one of ${counted(demotion.before.managers, 'manager')}.` : '',
+    intro: plan.demote ? `${hostname} is one of ${pluralize(demotion.before.managers, 'manager')}.` : '',
     consequences: [
-      ...(plan.demote ? [...shrinking(demotion), ...lead(node, nodes.values(), null)] : []),
-      ...(plan.drain ? [...emptying(node, drained, null), ...lastActive(scene, scene.together)] : []),
-      ...leaving(hostname, plan, reach),
+      ...(plan.demote
+        ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)]
+        : []),
+      ...(plan.drain
+        ? [...describeDrain(node, drained, null), ...describeLastActiveNodes(context, context.together)]
+        : []),
+      ...describeLeave(hostname, plan, reachability),
       consequence(
         'ok',
-        'Images, volumes and stopped containers stay on the machine.',
-        localVolumes(drained.moves.flatMap(({ leaves }) => leaves)),
+        'Images, volumes and stopped containers stay on the server.',
+        describeLocalVolumes(drained.moves.flatMap(({ localVolumes }) => localVolumes)),
       ),
-      consequence('idle', 'The swarm forgets the node and its labels.', 'It can join again, as a new node.'),
+      consequence('idle', 'The node’s entry and labels are deleted.', 'The server can rejoin as a new node.'),
     ],
-    commands: removeCommands(nodeInCommands(node, nodes.values()), plan, address, action.force),
+    commands: removeCommands(getNodeReference(node, nodes.values()), plan, address, action.force),
     confirm: `Remove ${hostname}`,
     destructive: true,
     typedName: hostname,
-    places: plan.drain ? placesOf(drained) : [],
+    places: plan.drain ? toPlacementRows(drained) : [],
     note: 'Cannot be undone.',
   }
 }
 
-function localVolumes(names: readonly string[]): string {
+function describeLocalVolumes(names: readonly string[]): string {
   const all = [...new Set(names)]
   if (all.length === 0) return ''
-  return `Among them ${listed(all)}: ${all.length === 1 ? 'its task finds an empty one' : 'their tasks find empty ones'} elsewhere.`
+  return `This includes ${formatList(all)}: ${all.length === 1 ? 'its task starts with an empty volume' : 'their tasks start with empty volumes'} on another node.`
 }
 
-function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: Reach | null): Consequence[] {
+function describeLeave(
+  hostname: string,
+  { leave, isDown, leaveLocation }: RemovePlan,
+  reachability: NodeReachability | null,
+): Consequence[] {
   switch (leave) {
     case 'told': {
-      const told = reach?.kind === 'reached' ? `Its own engine is told, over ${reach.address}.` : ''
+      const routeNote =
+        reachability?.kind === 'reached' ? `Swarmdeck sends the command to ${reachability.address}.` : ''
       return [
-        cutOff
+        isDown
           ? consequence(
               'hold',
-              `${hostname} is down only for the managers: it still runs, and leaves by force.`,
-              `${told} The containers that it still has of the swarm stop.`,
+              `${hostname} is reported as down but is still running, so it is forced to leave.`,
+              `${routeNote} Its remaining swarm containers stop.`,
             )
-          : consequence('hold', `${hostname} leaves the swarm.`, told),
+          : consequence('hold', `${hostname} leaves the swarm.`, routeNote),
       ]
     }
     case 'down':
       return [
         consequence(
           'warn',
-          `${hostname} is down, so nobody tells it.`,
-          `${whyUntold(reach)}If it comes back, it still believes that it is in the swarm: run docker swarm leave --force there.`,
+          `${hostname} is down and cannot be told to leave.`,
+          `${describeConnectionFailure(reachability)}If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.`,
         ),
       ]
     case 'replaced':
       return [
         consequence(
           'ok',
-          `${hostname} is down, and only its entry goes.`,
-          `${reach?.kind === 'failed' && isAnother(reach.error) ? reach.error.message : 'Another entry has its name or address, as after joining again.'} That one stays as it is.`,
+          `${hostname} is down, so only its entry is removed.`,
+          `${reachability?.kind === 'failed' && isDifferentNode(reachability.error) ? reachability.error.message : 'Another node has the same name or address, probably because the server rejoined.'} The other node is not affected.`,
         ),
       ]
     case 'unreached':
       return [
         consequence(
           'warn',
-          `${hostname} goes on believing that it is in the swarm.`,
-          `${reach?.kind === 'failed' ? `${reach.error.message} ` : ''}Run docker swarm leave ${where}.`,
+          `${hostname} will still consider itself a member of the swarm.`,
+          `${reachability?.kind === 'failed' ? `${reachability.error.message} ` : ''}Run docker swarm leave ${leaveLocation}.`,
         ),
       ]
     default:
@@ -98,31 +106,34 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
   }
 }
 
-/** A locked machine does not say which node it is, which is no reason to tell: it may be this one. */
-const whyUntold = (reach: Reach | null): string =>
-  reach?.kind === 'failed' && reach.error.code !== 'nodeLink.otherMachine' ? `${reach.error.message} ` : ''
+/** Omits identity errors, because a locked node does not report its id and may well be the right one. */
+const describeConnectionFailure = (reachability: NodeReachability | null): string =>
+  reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
+    ? `${reachability.error.message} `
+    : ''
 
 /**
- * The commands that do the same.
- * @param node as commands call it @param address of the node, as in `root@10.0.0.13`; null where it is not known
+ * The Docker CLI equivalent of a removal.
+ * @param node hostname or id
+ * @param address for example `root@10.0.0.13`, or null if unknown
  */
 export function removeCommands(
   node: string,
-  { demote, drain, cutOff, leave }: RemovePlan,
+  { demote, drain, isDown, leave }: RemovePlan,
   address: string | null,
   force: boolean,
 ): string[] {
-  const leaveWords = ['docker', 'swarm', 'leave', ...(cutOff ? ['--force'] : [])]
+  const leaveArgs = ['docker', 'swarm', 'leave', ...(isDown ? ['--force'] : [])]
   return [
     ...(demote ? [shellLine(['docker', 'node', 'demote', node])] : []),
     ...(drain ? [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])] : []),
-    ...(leave === 'told' ? [shellLine(['ssh', ...sshWords(address ?? node), ...leaveWords])] : []),
+    ...(leave === 'told' ? [shellLine(['ssh', ...toSshArgs(address ?? node), ...leaveArgs])] : []),
     shellLine(['docker', 'node', 'rm', ...(force ? ['--force'] : []), node]),
   ]
 }
 
-/** `a through b, c` as ssh takes it: the way to a node may lead through a manager. */
-function sshWords(address: string): string[] {
+/** Converts an address with jump hosts, such as `a through b, c`, to ssh arguments. */
+function toSshArgs(address: string): string[] {
   const [target = '', hops] = address.split(' through ')
   const [, host = target, port] = /^(.*[^:\]]):(\d+)$/.exec(target) ?? []
   return [

@@ -1,4 +1,4 @@
-// Changing the cluster: look first, run, follow. Read-only connections are refused in the operations, for every caller.
+// Previews, runs and follows actions. `Operations` enforces read-only connections for all callers.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
@@ -7,7 +7,7 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import type { ActionRegistry } from './registry.ts'
 import type { DataGuard } from './dataGuard.ts'
 
-interface Parts {
+interface ActionHandlersDeps {
   readonly clusters: Clusters
   readonly operations: Operations
   readonly audit: AuditLog
@@ -23,7 +23,7 @@ export function actionsHandlers({
   actions,
   guard,
   tools,
-}: Parts): Handlers['actions'] {
+}: ActionHandlersDeps): Handlers['actions'] {
   return {
     preview: async ({ connectionId, action }, { signal, caller }) => {
       const engine = await actions.engineFor(action, () => clusters.engine(connectionId, signal))
@@ -35,7 +35,7 @@ export function actionsHandlers({
     clear: async ({ operationIds }) => operations.clear(operationIds),
     get: async ({ operationId }) => operations.get(operationId),
     watch: (_, { signal }) => operations.watch(signal),
-    // Entries of other stacks are left out afterwards.
+    // Read more entries for a stack-limited token, because other stacks are filtered out afterward.
     audit: async (filter, { caller }) =>
       audit.list(caller.access?.stacks ? { ...filter, limit: 5000 } : filter),
   }

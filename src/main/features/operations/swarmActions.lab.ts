@@ -1,4 +1,4 @@
-// Every action on the swarm as such, on real machines that begin without one, checked with the docker CLI there.
+// Runs every swarm-level action on real hosts that start without a swarm, verified with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
@@ -12,70 +12,69 @@ const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'rest', user: 'tester' },
 }
-/** Every token and key that was ever shown. */
-const shown = new Set<string>()
-/** All that was answered but for what was asked for by name. */
-const answered: unknown[] = []
+const revealedSecrets = new Set<string>()
+/** Every response, except those to explicit requests for a token or key. */
+const responses: unknown[] = []
 const ids = new Map<string, string>()
 let lab: FreshLab
 let app: TestApp
 
 const idOf = (node: string): string => ids.get(node) ?? ''
-const docker = async (node: string, ...words: string[]): Promise<string> =>
-  (await lab.exec(node, 'docker', ...words)).trim()
+const docker = async (node: string, ...args: string[]): Promise<string> =>
+  (await lab.exec(node, 'docker', ...args)).trim()
 const localState = (node: string): Promise<string> =>
   docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
 const restart = async (node: string): Promise<void> =>
   void (await lab.exec(node, 'service', 'docker', 'restart'))
 
-async function noted<T>(asked: Promise<T>): Promise<T> {
+async function record<T>(pending: Promise<T>): Promise<T> {
   try {
-    const answer = await asked
-    answered.push(answer)
-    return answer
+    const response = await pending
+    responses.push(response)
+    return response
   } catch (error) {
-    answered.push(error instanceof Error && 'toData' in error ? JSON.stringify(error) : String(error))
+    responses.push(error instanceof Error && 'toData' in error ? JSON.stringify(error) : String(error))
     throw error
   }
 }
 const run = (node: string, input: ActionInput): Promise<Operation> =>
-  noted(app.handlers.actions.run({ connectionId: idOf(node), action: actionSchema.parse(input) }, context))
+  record(app.handlers.actions.run({ connectionId: idOf(node), action: actionSchema.parse(input) }, context))
 const preview = (node: string, input: ActionInput): Promise<ActionPreview> =>
-  noted(
+  record(
     app.handlers.actions.preview({ connectionId: idOf(node), action: actionSchema.parse(input) }, context),
   )
-const now = ({ id }: Operation): Promise<Operation> =>
-  noted(app.handlers.actions.get({ operationId: id }, context))
+const refresh = ({ id }: Operation): Promise<Operation> =>
+  record(app.handlers.actions.get({ operationId: id }, context))
 
-async function ended(begun: Operation, within = 150_000): Promise<Operation> {
-  let last = begun
+async function waitForEnd(started: Operation, timeoutMs = 150_000): Promise<Operation> {
+  let last = started
   await eventually(async () => {
-    last = await now(begun)
+    last = await refresh(started)
     expect(last.state).not.toBe('running')
-  }, within)
+  }, timeoutMs)
   return last
 }
-const converged = async (node: string, input: ActionInput): Promise<Operation> => {
-  const end = await ended(await run(node, input))
+const expectConverged = async (node: string, input: ActionInput): Promise<Operation> => {
+  const end = await waitForEnd(await run(node, input))
   expect(end).toMatchObject({ state: 'converged', error: null })
   return end
 }
-/** The live picture as a page sees it. */
+/** Reads the live cluster state, as the interface does. */
 const health = (node: string) => app.handlers.cluster.health({ connectionId: idOf(node) }, context)
-const details = (node: string) => noted(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
+const details = (node: string) => record(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
 
 async function tokenOf(role: 'worker' | 'manager'): Promise<{ token: string; command: string }> {
-  const way = await app.handlers.swarm.joinToken({ connectionId: idOf('node1'), role }, context)
-  shown.add(way.token)
-  return way
+  const joinInfo = await app.handlers.swarm.joinToken({ connectionId: idOf('node1'), role }, context)
+  revealedSecrets.add(joinInfo.token)
+  return joinInfo
 }
 async function unlockKey(): Promise<string> {
   const { key } = await app.handlers.swarm.unlockKey({ connectionId: idOf('node1') }, context)
-  if (key !== '') shown.add(key)
+  if (key !== '') revealedSecrets.add(key)
   return key
 }
 
-describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
+describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3 })
     app = await testApp()
@@ -89,7 +88,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await lab?.down()
   })
 
-  it('makes a swarm where there was none, and the picture is live at once', async () => {
+  it('initializes a swarm and loads its state immediately', async () => {
     await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
     expect(await app.handlers.swarm.standing({ connectionId: idOf('node1') }, context)).toEqual({
       nodeName: 'node1',
@@ -106,8 +105,8 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect((await preview('node1', init)).commands).toEqual([
       `docker swarm init --advertise-addr ${lab.address('node1')} --default-addr-pool 10.90.0.0/16 --default-addr-pool-mask-length 26 --autolock`,
     ])
-    const end = await converged('node1', init)
-    // Its own node reports to it a moment after it leads.
+    const end = await expectConverged('node1', init)
+    // The node reports as ready shortly after it becomes the leader.
     await eventually(async () => expect((await health('node1')).overall).toBe('healthy'))
     const id = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
     expect(end.target).toMatchObject({ kind: 'cluster', id })
@@ -125,49 +124,51 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await expect(preview('node1', init)).rejects.toMatchObject({ code: 'swarm.already' })
   })
 
-  it('refuses an address that is none of a machine, and leaves the machine as it was', async () => {
+  it('rejects an unknown advertise address and changes nothing', async () => {
     await expect(run('node2', { kind: 'swarm.init', advertiseAddr: 'eth9' })).rejects.toMatchObject({
       code: 'engine.invalid',
     })
     expect(await localState('node2')).toBe('inactive')
   })
 
-  it('prints the join line that docker prints', async () => {
+  it('shows the same join command as the Docker CLI', async () => {
     for (const role of ['worker', 'manager'] as const) {
       const { command } = await tokenOf(role)
       expect((await docker('node1', 'swarm', 'join-token', role)).split('\n')).toContain(`    ${command}`)
     }
   })
 
-  it('refuses a wrong token, and an address where nobody listens', async () => {
+  it('rejects a wrong token and an unreachable manager', async () => {
     const { token } = await tokenOf('worker')
     const remoteAddrs = [`${lab.address('node1')}:2377`]
     const wrong = `${token.slice(0, -1)}${token.endsWith('x') ? 'y' : 'x'}`
-    shown.add(wrong)
+    revealedSecrets.add(wrong)
     await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: wrong })).rejects.toMatchObject({
       code: 'swarm.tokenRefused',
     })
     const other = token.replace(/^SWMTKN-1-./, `SWMTKN-1-${token.startsWith('SWMTKN-1-0') ? '1' : '0'}`)
-    shown.add(other)
+    revealedSecrets.add(other)
     await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: other })).rejects.toMatchObject({
       code: 'swarm.tokenRefused',
     })
-    const nobody = { kind: 'swarm.join', remoteAddrs: [lab.address('node3')], joinToken: token } as const
-    await expect(run('node2', { ...nobody, remoteAddrs: [...nobody.remoteAddrs] })).rejects.toMatchObject({
+    const unreachable = { kind: 'swarm.join', remoteAddrs: [lab.address('node3')], joinToken: token } as const
+    await expect(
+      run('node2', { ...unreachable, remoteAddrs: [...unreachable.remoteAddrs] }),
+    ).rejects.toMatchObject({
       code: 'docker.unreachable',
       message: expect.stringContaining(lab.address('node3')),
     })
     expect(await localState('node2')).toBe('inactive')
   })
 
-  it('takes a join back that goes nowhere and is stopped', async () => {
+  it('reverts a pending join when it is stopped', async () => {
     const { token } = await tokenOf('worker')
-    const begun = await run('node2', {
+    const started = await run('node2', {
       kind: 'swarm.join',
       remoteAddrs: [`${lab.net}.77:2377`],
       joinToken: token,
     })
-    expect(begun).toMatchObject({ state: 'running', ending: 'stop' })
+    expect(started).toMatchObject({ state: 'running', ending: 'stop' })
     expect(await localState('node2')).toBe('pending')
     await expect(
       run('node2', { kind: 'swarm.init', advertiseAddr: lab.address('node2') }),
@@ -175,20 +176,20 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
       code: 'swarm.already',
       message: expect.stringContaining('join'),
     })
-    await app.handlers.actions.detach({ operationId: begun.id }, context)
-    expect(await ended(begun)).toMatchObject({
+    await app.handlers.actions.detach({ operationId: started.id }, context)
+    expect(await waitForEnd(started)).toMatchObject({
       state: 'stopped',
     })
     expect(await localState('node2')).toBe('inactive')
   })
 
-  it('lets machines join as what their token says', async () => {
+  it('joins nodes in the role that their token grants', async () => {
     const remoteAddrs = [`${lab.address('node1')}:2377`]
     const worker = (await tokenOf('worker')).token
     const manager = (await tokenOf('manager')).token
     const [second, third] = await Promise.all([
-      converged('node2', { kind: 'swarm.join', remoteAddrs, joinToken: worker }),
-      converged('node3', { kind: 'swarm.join', remoteAddrs, joinToken: manager }),
+      expectConverged('node2', { kind: 'swarm.join', remoteAddrs, joinToken: worker }),
+      expectConverged('node3', { kind: 'swarm.join', remoteAddrs, joinToken: manager }),
     ])
     expect(second.detail).toContain('worker')
     expect(third.detail).toContain('manager')
@@ -205,10 +206,10 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     })
   })
 
-  it('changes settings as docker info shows them, and back', async () => {
+  it('changes the settings that docker info shows, and undoes the change', async () => {
     const { settings } = await details('node1')
-    const wish = { ...settings, taskHistory: 3, heartbeatSeconds: 7, certificateSeconds: 86_400 }
-    const end = await converged('node1', { kind: 'swarm.settings', settings: wish, from: settings })
+    const changed = { ...settings, taskHistory: 3, heartbeatSeconds: 7, certificateSeconds: 86_400 }
+    const end = await expectConverged('node1', { kind: 'swarm.settings', settings: changed, from: settings })
     expect(end.commands).toEqual([
       'docker swarm update --task-history-limit 3 --dispatcher-heartbeat 7s --cert-expiry 24h',
     ])
@@ -218,18 +219,18 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(info).toMatch(/Expiry Duration: 24 hours\n/)
     await docker('node1', 'swarm', 'update', '--task-history-limit', '9')
     await expect(
-      run('node1', { kind: 'swarm.settings', settings: { ...wish, taskHistory: 4 }, from: wish }),
+      run('node1', { kind: 'swarm.settings', settings: { ...changed, taskHistory: 4 }, from: changed }),
     ).rejects.toMatchObject({ code: 'engine.conflict' })
     await docker('node1', 'swarm', 'update', '--task-history-limit', '3')
-    if (end.undo === null) throw new Error('it cannot be undone')
-    await converged('node1', end.undo)
+    if (end.undo === null) throw new Error('The operation has no undo action.')
+    await expectConverged('node1', end.undo)
     expect((await details('node1')).settings).toEqual(settings)
   })
 
-  it('rotates join tokens: nodes stay, the token before lets nobody in', async () => {
+  it('rotates one join token without affecting the other token or existing nodes', async () => {
     const old = (await tokenOf('worker')).token
     const manager = (await tokenOf('manager')).token
-    await converged('node1', { kind: 'swarm.rotateToken', role: 'worker' })
+    await expectConverged('node1', { kind: 'swarm.rotateToken', role: 'worker' })
     const { token } = await tokenOf('worker')
     expect(token).not.toBe(old)
     expect(token).toBe(await docker('node1', 'swarm', 'join-token', '-q', 'worker'))
@@ -239,7 +240,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     )
   })
 
-  it('unlocks a manager whose engine was restarted: not with a wrong key, but with the kept one', async () => {
+  it('unlocks a restarted manager with the saved key, but not with a wrong key', async () => {
     expect(
       await app.handlers.swarm.keepUnlockKey({ connectionId: idOf('node1'), keep: true }, context),
     ).toEqual({
@@ -254,7 +255,7 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     })
     expect(await app.handlers.swarm.hasKeptUnlockKey({ connectionId: idOf('node1') }, context)).toBe(true)
     const wrong = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
-    shown.add(wrong)
+    revealedSecrets.add(wrong)
     await expect(run('node1', { kind: 'swarm.unlock', key: wrong })).rejects.toMatchObject({
       code: 'swarm.unlockKeyWrong',
     })
@@ -263,20 +264,21 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
       code: 'swarm.locked',
     })
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.locked' })
-    const { detail } = await converged('node1', { kind: 'swarm.unlock' })
+    const { detail } = await expectConverged('node1', { kind: 'swarm.unlock' })
     await eventually(async () => expect((await health('node1')).quorum).toMatchObject({}))
-    // An engine makes none any more after some unlockings, and says so only when it is asked for one.
-    const refusal = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
+    // After some unlocks, Docker can no longer create overlay networks. This only shows when one is created.
+    const networkError = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
       () => '',
       (error: unknown) => String(error),
     )
-    if (refusal === '') await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
-    expect(detail.includes('overlay'), `${detail}\n${refusal}`).toBe(refusal !== '')
+    if (networkError === '')
+      await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
+    expect(detail.includes('overlay'), `${detail}\n${networkError}`).toBe(networkError !== '')
     expect(await localState('node1')).toBe('active')
     await expect(run('node1', { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
-  it('unlocks all managers one by one, though the first alone has no leader', async () => {
+  it('unlocks managers one by one, although the first has no quorum on its own', async () => {
     const key = await unlockKey()
     await Promise.all([restart('node1'), restart('node3')])
     for (const node of ['node1', 'node3']) {
@@ -285,22 +287,22 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     const first = await run('node1', { kind: 'swarm.unlock', key })
     expect(first.state).toBe('running')
     const second = await run('node3', { kind: 'swarm.unlock', key })
-    expect((await ended(first)).state).toBe('converged')
-    expect((await ended(second)).state).toBe('converged')
+    expect((await waitForEnd(first)).state).toBe('converged')
+    expect((await waitForEnd(second)).state).toBe('converged')
     await eventually(async () => {
       expect((await health('node1')).overall).toBe('healthy')
       expect((await health('node3')).overall).toBe('healthy')
     })
   })
 
-  it('rotates the unlock key and a kept one with it, and turns autolock off', async () => {
+  it('rotates the unlock key, updates the saved key, and turns autolock off', async () => {
     const old = await unlockKey()
-    await converged('node1', { kind: 'swarm.rotateUnlockKey' })
+    await expectConverged('node1', { kind: 'swarm.rotateUnlockKey' })
     const key = await unlockKey()
     expect(key).not.toBe(old)
     expect(key).toBe(await docker('node1', 'swarm', 'unlock-key', '-q'))
     expect((await details('node1')).unlockKeyKept).toBe(true)
-    await converged('node1', { kind: 'swarm.autolock', on: false })
+    await expectConverged('node1', { kind: 'swarm.autolock', on: false })
     expect(
       await docker('node1', 'info', '--format', '{{.Swarm.Cluster.Spec.EncryptionConfig.AutoLockManagers}}'),
     ).toBe('false')
@@ -310,13 +312,13 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     })
   })
 
-  it('rotates the CA until every node has a certificate of the new root', async () => {
+  it('rotates the CA and waits until every node has a new certificate', async () => {
     const root = await docker('node1', 'swarm', 'ca')
     const { ca, maskedTokens } = await details('node1')
     expect(await preview('node1', { kind: 'swarm.rotateCa' })).toMatchObject({
       commands: ['docker swarm ca --rotate'],
     })
-    const end = await converged('node1', { kind: 'swarm.rotateCa' })
+    const end = await expectConverged('node1', { kind: 'swarm.rotateCa' })
     expect(end).toMatchObject({
       progress: { done: 3, total: 3 },
     })
@@ -327,22 +329,22 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     expect(after.maskedTokens).not.toEqual(maskedTokens)
   })
 
-  it('says which machine holds a rotation of the CA up', async () => {
+  it('reports the node that blocks a CA rotation', async () => {
     await lab.lab('kill', 'node2')
-    let begun: Operation
+    let started: Operation
     try {
-      begun = await run('node1', { kind: 'swarm.rotateCa' })
+      started = await run('node1', { kind: 'swarm.rotateCa' })
       await eventually(async () => {
-        expect((await now(begun)).detail).toMatch(/node2.*down/)
+        expect((await refresh(started)).detail).toMatch(/node2.*down/)
       })
     } finally {
       await lab.lab('start', 'node2')
     }
-    expect(await ended(begun)).toMatchObject({ state: 'converged' })
+    expect(await waitForEnd(started)).toMatchObject({ state: 'converged' })
   })
 
-  it('lets a worker leave, and guards the managers', async () => {
-    await converged('node2', { kind: 'swarm.leave' })
+  it('lets a worker leave, but not a manager that the quorum needs', async () => {
+    await expectConverged('node2', { kind: 'swarm.leave' })
     expect(await localState('node2')).toBe('inactive')
     await expect(health('node2')).rejects.toMatchObject({ code: 'swarm.none' })
     await expect(run('node3', { kind: 'swarm.leave' })).rejects.toMatchObject({
@@ -353,20 +355,20 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
     await eventually(async () =>
       expect(await docker('node3', 'info', '--format', '{{.Swarm.ControlAvailable}}')).toBe('false'),
     )
-    await converged('node3', { kind: 'swarm.leave' })
+    await expectConverged('node3', { kind: 'swarm.leave' })
     expect(await localState('node3')).toBe('inactive')
   })
 
-  it('ends the swarm with its last manager only by force, and the picture with it', async () => {
-    // Since it was unlocked it may make no overlay networks until it starts again.
+  it('requires force for the last manager to leave, and then clears the cluster state', async () => {
+    // After an unlock, Docker may be unable to create overlay networks until it restarts.
     await restart('node1')
-    // It also starts its part in the swarm anew now and then after the other managers went, and refuses meanwhile.
+    // Retry, because Docker sometimes restarts its swarm component after the other managers have left.
     await eventually(async () => void (await docker('node1', 'secret', 'create', 'pin', '/etc/hostname')))
     await eventually(
       async () => void (await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')),
     )
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.lastManager' })
-    // The picture hears of the network a moment later.
+    // The network appears in the cluster state a moment later.
     await eventually(async () => {
       const before = await preview('node1', { kind: 'swarm.leave', force: true })
       expect(before).toMatchObject({ typedName: 'node1', destructive: true })
@@ -374,16 +376,16 @@ describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
         expect.stringMatching(/1 secret.*1 network/),
       )
     })
-    await converged('node1', { kind: 'swarm.leave', force: true })
+    await expectConverged('node1', { kind: 'swarm.leave', force: true })
     await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
     expect(await localState('node1')).toBe('inactive')
   })
 
-  it('wrote no token and no key anywhere on the way, and logged no error', async () => {
+  it('leaked no tokens or keys, and logged no errors', async () => {
     const audit = await app.handlers.actions.audit({ limit: 500 }, context)
-    expect(shown.size).toBeGreaterThan(5)
-    const all = [...app.logged, JSON.stringify(audit), JSON.stringify(answered)].join('\n')
-    for (const secret of shown) expect(all).not.toContain(secret.split('-').at(-1))
+    expect(revealedSecrets.size).toBeGreaterThan(5)
+    const all = [...app.logged, JSON.stringify(audit), JSON.stringify(responses)].join('\n')
+    for (const secret of revealedSecrets) expect(all).not.toContain(secret.split('-').at(-1))
     expect(app.logged.filter((line) => line.includes('"level":"error"'))).toEqual([])
   })
 })

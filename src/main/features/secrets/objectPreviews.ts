@@ -1,27 +1,32 @@
-// What creating, labelling and removing secrets and configs would do. Pure.
+// Previews for creating, labeling and removing secrets and configs.
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { comesBack, consequence, counted, listed } from '../../core/actions/consequence.ts'
+import {
+  recreatedByStackWarning,
+  consequence,
+  pluralize,
+  formatList,
+} from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { CreateObjectAction } from './createObject.ts'
-import { nameTaken } from './rawObject.ts'
-import { refuseUsed } from './removeObjects.ts'
+import { nameTakenError } from './rawObject.ts'
+import { assertUnused } from './removeObjects.ts'
 
-const mild = { destructive: false, typedName: null, note: null }
+const nonDestructive = { destructive: false, typedName: null, note: null }
 
-/** Errors: `object.name` where the name is taken. */
+/** Errors: `object.name` if the name is taken. */
 export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
   const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name } = action
-  if (all.some((each) => each.name === name)) throw nameTaken(kind, name)
+  if (all.some((each) => each.name === name)) throw nameTakenError(kind, name)
   const driver = action.kind === 'secret.create' ? action.driver : undefined
-  const made =
+  const generated =
     action.data.from === 'generated' && driver === undefined
       ? [
           consequence(
             'ok',
-            `A random value of ${action.data.length} characters is made.`,
-            'Nobody sees it: the containers that use it read it from their file.',
+            `A random value of ${action.data.length} characters is generated.`,
+            'The value is never shown. Containers that use it read it from a file.',
           ),
         ]
       : []
@@ -29,27 +34,27 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
     title: `Create ${kind} ${name}?`,
     intro: '',
     consequences: [
-      ...made,
+      ...generated,
       driver !== undefined
         ? consequence(
             'hold',
-            `The plugin ${driver} keeps what it holds.`,
-            'The swarm keeps its name only; a manager asks the plugin each time a container is given it.',
+            `The plugin ${driver} stores the value.`,
+            'The swarm stores only the name. A manager fetches the value from the plugin each time a container needs it.',
           )
         : kind === 'secret'
           ? consequence(
               'hold',
-              'Nobody can read it back.',
-              'The swarm keeps it encrypted; only containers that are given it see what it holds.',
+              'The value cannot be viewed later.',
+              'The swarm stores it encrypted. Only containers that are granted access can read it.',
             )
           : consequence(
               'idle',
-              'Whoever reaches a manager can read it.',
-              'What must stay unseen belongs in a secret.',
+              'Anyone with access to a manager can read it.',
+              'Use a secret for sensitive data.',
             ),
     ],
     confirm: `Create ${kind}`,
-    ...mild,
+    ...nonDestructive,
   }
 }
 
@@ -58,7 +63,7 @@ export function labelObjectPreview(
   labels: Readonly<Record<string, string>>,
 ): PreviewBody {
   const { added, changed, removed } = labelChanges(object.labels, labels)
-  const touched = [
+  const changes = [
     ...added.map((key) => consequence('ok', `${key} is added.`, labels[key] ?? '')),
     ...changed.map((key) =>
       consequence('busy', `${key} changes.`, `${object.labels[key] ?? ''} → ${labels[key] ?? ''}`),
@@ -68,48 +73,48 @@ export function labelObjectPreview(
   return {
     subject: object.name,
     title: `Change the labels of ${object.name}?`,
-    intro: 'Its value stays, and no container restarts. The docker command line cannot do this.',
-    consequences: touched.length === 0 ? [consequence('idle', 'Nothing is changed.')] : touched,
+    intro: 'The value does not change and no containers restart. The Docker CLI has no command for this.',
+    consequences: changes.length === 0 ? [consequence('idle', 'Nothing is changed.')] : changes,
     confirm: `Change labels of ${object.name}`,
-    ...mild,
+    ...nonDestructive,
   }
 }
 
 /** Errors: `object.inUse`. */
 export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmObject[]): PreviewBody {
-  refuseUsed(kind, objects)
+  assertUnused(kind, objects)
   const names = objects.map(({ name }) => name)
   const [first = ''] = names
-  const what = names.length === 1 ? first : counted(names.length, kind)
+  const subject = names.length === 1 ? first : pluralize(names.length, kind)
   const stacks = [...new Set(objects.flatMap(({ stack }) => stack ?? []))]
   const rollbacks = [...new Set(objects.flatMap((each) => each.rollbacks))]
   return {
-    subject: what,
-    title: `Remove ${what}?`,
-    intro: names.length === 1 ? '' : `${listed(names, 20)}.`,
+    subject,
+    title: `Remove ${subject}?`,
+    intro: names.length === 1 ? '' : `${formatList(names, 20)}.`,
     consequences: [
       consequence('ok', names.length === 1 ? 'No service uses it.' : 'No service uses them.'),
       kind === 'secret'
         ? consequence(
             'bad',
-            'What it holds goes for good.',
-            'Nobody can read a secret back, so keep the value elsewhere if it is still needed.',
+            'The data is permanently deleted.',
+            'Secrets cannot be read back, so make sure you have the value elsewhere if you still need it.',
           )
-        : consequence('bad', 'What it holds goes for good.'),
+        : consequence('bad', 'The data is permanently deleted.'),
       ...(rollbacks.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${listed(rollbacks, 6)} cannot be rolled back any more.`,
-              `Before the last update ${rollbacks.length === 1 ? 'it' : 'they'} used what is removed here; without it no task starts.`,
+              `${formatList(rollbacks, 6)} can no longer be rolled back.`,
+              `${rollbacks.length === 1 ? 'It' : 'They'} used this data before the last update, so tasks would fail to start after a rollback.`,
             ),
           ]),
-      ...stacks.map(comesBack),
+      ...stacks.map(recreatedByStackWarning),
     ],
-    confirm: `Remove ${what}`,
+    confirm: `Remove ${subject}`,
     destructive: true,
-    typedName: what,
+    typedName: subject,
     note: 'Cannot be undone.',
   }
 }

@@ -1,12 +1,12 @@
-// A secret or config exactly as the engine gave it, made and removed.
+// Docker API calls that read, create and delete secrets and configs.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord } from '../../core/docker/fields.ts'
+import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import { inspectObject } from '../../core/state/read/swarmObjects.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { withoutValue } from './objectBytes.ts'
+import { redactValue } from './objectBytes.ts'
 
 const rawObject = z.looseObject({
   ID: z.string(),
@@ -29,19 +29,19 @@ export interface NewObject {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   readonly template: boolean
-  /** The plugin that keeps a secret; the swarm does where left out. */
+  /** The plugin that stores the secret. If omitted, the swarm stores it. */
   readonly driver?: string | undefined
-  /** Nothing where a driver knows the value. */
+  /** Empty if a driver provides the value. */
   readonly bytes: Buffer
 }
 
-const created = z.looseObject({ ID: z.string() })
+const createResponse = z.looseObject({ ID: z.string() })
 
 /**
- * POST /secrets/create or /configs/create. Errors: `object.name` at `name` where it is taken, `engine.invalid`; none of
- * them repeats the value.
+ * POST /secrets/create or /configs/create. Errors: `object.name` on `name` if it is taken, `engine.invalid`.
+ * Errors never contain the value.
  */
-export async function makeObject(
+export async function postObject(
   engine: Engine,
   kind: ObjectKind,
   { name, labels, template, driver, bytes }: NewObject,
@@ -54,29 +54,29 @@ export async function makeObject(
     ...(template ? { Templating: { Name: 'golang' } } : {}),
   }
   try {
-    const answer = await engineRequest(
+    const response = await engineRequest(
       engine,
       { method: 'POST', path: `/${kind}s/create`, body, about: `${kind} ${name}` },
       signal,
     )
-    return created.parse(answer).ID
+    return createResponse.parse(response).ID
   } catch (error) {
     if (error instanceof AppError && /already exists|name conflicts/i.test(error.message))
-      throw nameTaken(kind, name)
-    throw maybeMade(kind, name, withoutValue(error, bytes))
+      throw nameTakenError(kind, name)
+    throw addMayExistHint(kind, name, redactValue(error, bytes))
   }
 }
 
-/** Where the link broke before the engine answered. */
-function maybeMade(kind: ObjectKind, name: string, error: unknown): unknown {
+/** If the connection was lost before Docker responded, the object may exist anyway. */
+function addMayExistHint(kind: ObjectKind, name: string, error: unknown): unknown {
   if (!(error instanceof AppError) || error.code !== 'link.lost') return error
   return new AppError(error.code, error.message, {
-    hint: `The ${kind} ${name} may have been made all the same: see whether it is in the list before you try again.`,
+    hint: `The ${kind} ${name} may have been created anyway. Check the list before you try again.`,
   })
 }
 
-export const nameTaken = (kind: ObjectKind | 'network', name: string): AppError =>
-  new AppError('object.name', `There is a ${kind} named ${name} already.`, { field: 'name' })
+export const nameTakenError = (kind: ObjectKind | 'network', name: string): AppError =>
+  new AppError('object.name', `A ${kind} named ${name} already exists.`, { field: 'name' })
 
 /** DELETE /secrets/{id} or /configs/{id}. Errors: `engine.notFound`, `object.inUse`. */
 export async function deleteObject(

@@ -1,28 +1,27 @@
-// Remove secrets or configs, none of which may be in use.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { deleteObject } from './rawObject.ts'
 
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>
 
 /**
- * Nothing is removed where one of them is in use. Errors: `object.inUse` with who uses what in `details.users`,
- * `engine.notFound`; one that fails half-way says what was removed before.
+ * Removes nothing if any of the objects is in use. Errors: `object.inUse` (with the services in
+ * `details.users`), `engine.notFound`. After a partial failure, the error lists the objects already removed.
  */
 export async function removeObjects(
   engine: Engine,
   action: RemoveObjectsAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const kind = action.kind === 'secret.remove' ? 'secret' : 'config'
   const references = action.kind === 'secret.remove' ? action.secrets : action.configs
-  const found = foundIn(kind, await listObjects(engine, kind, signal), references)
-  refuseUsed(kind, found)
+  const found = resolveObjects(kind, await listObjects(engine, kind, signal), references)
+  assertUnused(kind, found)
   const removed: string[] = []
   for (const object of found) {
     try {
@@ -30,7 +29,7 @@ export async function removeObjects(
       removed.push(object.name)
     } catch (error) {
       if (!(error instanceof AppError) || removed.length === 0) throw error
-      throw new AppError(error.code, `${error.message} Removed before that: ${listed(removed, 20)}.`, {
+      throw new AppError(error.code, `${error.message} Already removed: ${formatList(removed, 20)}.`, {
         hint: error.hint,
         cause: error,
       })
@@ -42,16 +41,19 @@ export async function removeObjects(
     target:
       found.length === 1 && only !== undefined
         ? { kind, id: only.id, name: only.name }
-        : { kind, id: null, name: counted(found.length, kind) },
-    follow: { kind: 'nothing', detail: `${listed(names)} ${names.length === 1 ? 'is' : 'are'} gone` },
+        : { kind, id: null, name: pluralize(found.length, kind) },
+    follow: {
+      kind: 'nothing',
+      detail: `${formatList(names)} ${names.length === 1 ? 'was' : 'were'} removed`,
+    },
     warnings: [],
     undo: null,
     action: action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names },
   }
 }
 
-/** Each reference by id or name, each object once. Errors: `engine.notFound`. */
-export function foundIn(
+/** Resolves IDs or names and drops duplicates. Errors: `engine.notFound`. */
+export function resolveObjects(
   kind: ObjectKind,
   all: readonly SwarmObject[],
   references: readonly string[],
@@ -64,17 +66,17 @@ export function foundIn(
   return [...new Set(found)]
 }
 
-/** Errors: `object.inUse`, naming every user. */
-export function refuseUsed(kind: ObjectKind, objects: readonly SwarmObject[]): void {
+/** Errors: `object.inUse`, listing the services that use each object. */
+export function assertUnused(kind: ObjectKind, objects: readonly SwarmObject[]): void {
   const used = objects.filter(({ users }) => users.length > 0)
   const [first] = used
   if (first === undefined) return
-  const by = (object: SwarmObject): string =>
-    listed([...new Set(object.users.map(({ service }) => service))], 6)
+  const formatUsers = (object: SwarmObject): string =>
+    formatList([...new Set(object.users.map(({ service }) => service))], 6)
   const message =
     used.length === 1
-      ? `The ${kind} ${first.name} is used by ${by(first)}.`
-      : `${used.length} of these ${kind}s are in use: ${used.map((each) => `${each.name} by ${by(each)}`).join('; ')}.`
+      ? `The ${kind} ${first.name} is used by ${formatUsers(first)}.`
+      : `${used.length} of these ${kind}s are in use: ${used.map((each) => `${each.name} by ${formatUsers(each)}`).join('; ')}.`
   throw new AppError('object.inUse', message, {
     details: {
       users: Object.fromEntries(used.map(({ name, users }) => [name, users.map(({ service }) => service)])),

@@ -1,4 +1,4 @@
-// What each action sends to an engine, against a real HTTP server that keeps one service and its version.
+// Checks the requests that each action sends, using a fake engine that stores one service and its version.
 import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
@@ -12,7 +12,7 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
 const specBody = z.record(z.string(), z.unknown())
-interface Kept {
+interface StoredService {
   version: number
   spec: Record<string, unknown>
   previous?: unknown
@@ -31,10 +31,10 @@ const startingSpec = () => ({
   SomethingNew: 'stays',
 })
 
-/** @param beforeUpdate runs when an update arrives, as somebody quicker would */
+/** @param beforeUpdate runs when an update arrives, to simulate a concurrent change */
 async function serviceEngine(
-  kept: Kept,
-  beforeUpdate: (kept: Kept, request: FakeRequest) => void = () => {},
+  stored: StoredService,
+  beforeUpdate: (stored: StoredService, request: FakeRequest) => void = () => {},
 ) {
   fake = await fakeEngine((request) => {
     const { method, path, query, body } = request
@@ -43,19 +43,19 @@ async function serviceEngine(
       return {
         body: {
           ID: 'id-web',
-          Version: { Index: kept.version },
-          Spec: kept.spec,
-          PreviousSpec: kept.previous ?? null,
+          Version: { Index: stored.version },
+          Spec: stored.spec,
+          PreviousSpec: stored.previous ?? null,
         },
       }
     }
     if (path === '/services/id-web/update') {
-      beforeUpdate(kept, request)
-      if (Number(query.get('version')) !== kept.version) {
+      beforeUpdate(stored, request)
+      if (Number(query.get('version')) !== stored.version) {
         return { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
       }
-      kept.version += 1
-      kept.spec = specBody.parse(body)
+      stored.version += 1
+      stored.spec = specBody.parse(body)
       return { body: { Warnings: null } }
     }
     if (path.startsWith('/distribution/good')) {
@@ -75,57 +75,57 @@ async function serviceEngine(
   return fake
 }
 
-const run = (input: ActionInput, login: string | null = null) =>
+const run = (input: ActionInput, credentials: string | null = null) =>
   runAction(action.parse(input), {
     engine: fake!.engine,
-    tools: toolsWith({ logins: async () => login }),
+    tools: toolsWith({ logins: async () => credentials }),
     signal,
   })
 const updates = () => fake!.requests.filter(({ path }) => path.endsWith('/update'))
 
-test('scaling touches the number only: every other field survives, known or not', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+test('scaling changes only the replica count and preserves all other fields, including unknown ones', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   const accepted = await run({ kind: 'service.scale', service: 'web', replicas: 4, from: 2 })
-  expect(kept.spec).toEqual({ ...startingSpec(), Mode: { Replicated: { Replicas: 4, AlsoNew: true } } })
+  expect(stored.spec).toEqual({ ...startingSpec(), Mode: { Replicated: { Replicas: 4, AlsoNew: true } } })
   expect(updates()[0]?.query.toString()).toBe('version=5&registryAuthFrom=spec')
   expect(accepted.undo).toEqual({ kind: 'service.scale', service: 'web', replicas: 2, from: 4 })
 })
 
-test('a change that came too late is read again and applied to the newer spec', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  let once = true
-  await serviceEngine(kept, (each) => {
-    if (!once) return
-    once = false
+test('retries an out-of-sequence update against the latest spec', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  let isFirstUpdate = true
+  await serviceEngine(stored, (each) => {
+    if (!isFirstUpdate) return
+    isFirstUpdate = false
     each.version += 1
     each.spec = { ...each.spec, Labels: { other: 'change' } }
   })
   await run({ kind: 'service.scale', service: 'web', replicas: 4 })
   expect(updates().map(({ query }) => query.get('version'))).toEqual(['5', '6'])
-  expect(kept.spec).toMatchObject({ Labels: { other: 'change' }, Mode: { Replicated: { Replicas: 4 } } })
+  expect(stored.spec).toMatchObject({ Labels: { other: 'change' }, Mode: { Replicated: { Replicas: 4 } } })
 })
 
-test('where the very field moved meanwhile, the second says what changed and sends nothing', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  let once = true
-  await serviceEngine(kept, (each) => {
-    if (!once) return
-    once = false
+test('reports a conflict if someone else changed the same field', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  let isFirstUpdate = true
+  await serviceEngine(stored, (each) => {
+    if (!isFirstUpdate) return
+    isFirstUpdate = false
     each.version += 1
     each.spec = { ...each.spec, Mode: { Replicated: { Replicas: 9 } } }
   })
   await expect(run({ kind: 'service.scale', service: 'web', replicas: 4, from: 2 })).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: 'The replicas of web changed meanwhile: it was 2 when you looked and is 9 now.',
+    message: 'The replica count of web changed in the meantime: it was 2 and is now 9.',
     details: { was: 2, now: 9 },
   })
-  expect(kept.spec['Mode']).toEqual({ Replicated: { Replicas: 9 } })
+  expect(stored.spec['Mode']).toEqual({ Replicated: { Replicas: 9 } })
 })
 
-test('gives up where others are always quicker', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept, (each) => {
+test('gives up after repeated concurrent updates', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored, (each) => {
     each.version += 1
   })
   await expect(run({ kind: 'service.restart', service: 'web' })).rejects.toMatchObject({
@@ -134,11 +134,11 @@ test('gives up where others are always quicker', async () => {
   expect(updates().length).toBe(6)
 })
 
-test('an image is pinned to its digest with the platforms of the registry’s answer', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+test('pins an image to the digest and platforms that the registry returns', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   const accepted = await run({ kind: 'service.image', service: 'web', image: 'docker.io/library/good' })
-  expect(kept.spec['TaskTemplate']).toEqual({
+  expect(stored.spec['TaskTemplate']).toEqual({
     ...startingSpec().TaskTemplate,
     ContainerSpec: { ...startingSpec().TaskTemplate.ContainerSpec, Image: `good:latest@${digest}` },
     Placement: {
@@ -152,32 +152,32 @@ test('an image is pinned to its digest with the platforms of the registry’s an
   expect(accepted.undo).toMatchObject({ image: 'web:1', from: `good:latest@${digest}` })
 })
 
-test('the newest version is looked for from what runs by then', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
-  const wish = action.parse({ kind: 'service.image', service: 'web', image: 'old:0.1', newest: 'patch' })
-  const asked: string[] = []
+test('looks up the newest version based on the current image', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
+  const request = action.parse({ kind: 'service.image', service: 'web', image: 'old:0.1', newest: 'patch' })
+  const calls: string[] = []
   const newestImage = async (image: string, step: string): Promise<string> => {
-    asked.push(`${image} ${step}`)
+    calls.push(`${image} ${step}`)
     return 'good:1.1'
   }
   const tools = toolsWith({ logins: async () => null, newestImage })
-  const accepted = await runAction(wish, { engine: fake!.engine, tools, signal })
-  expect(asked).toEqual(['web:1 patch'])
-  expect(kept.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: `good:1.1@${digest}` } } })
+  const accepted = await runAction(request, { engine: fake!.engine, tools, signal })
+  expect(calls).toEqual(['web:1 patch'])
+  expect(stored.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: `good:1.1@${digest}` } } })
   expect(accepted.action).toMatchObject({ image: 'good:1.1' })
 })
 
-test('where the registry says no, the update goes on without a digest and warns', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+test('updates without a digest and warns if the registry denies access', async () => {
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   const accepted = await run({ kind: 'service.image', service: 'web', image: 'private/app:2' })
-  expect(kept.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: 'private/app:2' } } })
-  expect(kept.spec['TaskTemplate']).not.toHaveProperty('Placement')
+  expect(stored.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: 'private/app:2' } } })
+  expect(stored.spec['TaskTemplate']).not.toHaveProperty('Placement')
   expect(accepted.warnings.join()).toMatch(/no digest is recorded/)
 })
 
-test('this machine’s login is sent only when asked for, else the service keeps the one it has', async () => {
+test('sends local registry credentials only on request, and otherwise keeps the service’s credentials', async () => {
   await serviceEngine({ version: 5, spec: startingSpec() })
   await run({ kind: 'service.image', service: 'web', image: 'good:1', withRegistryAuth: true }, 'bG9naW4=')
   expect(updates()[0]).toMatchObject({ registryAuth: 'bG9naW4=' })
@@ -185,71 +185,73 @@ test('this machine’s login is sent only when asked for, else the service keeps
   await run({ kind: 'service.image', service: 'web', image: 'good:2' }, 'bG9naW4=')
   expect(updates()[1]).toMatchObject({ registryAuth: undefined })
   expect(updates()[1]?.query.get('registryAuthFrom')).toBe('spec')
-  const without = await run({
+  const withoutCredentials = await run({
     kind: 'service.image',
     service: 'web',
     image: 'good:3',
     withRegistryAuth: true,
   })
   expect(updates()[2]?.query.get('registryAuthFrom')).toBe('spec')
-  expect(without.warnings.join()).toMatch(/no login/)
+  expect(withoutCredentials.warnings.join()).toMatch(/no credentials/)
 })
 
-test('a service’s login stays with its registry: another one gets none, and the way back finds it again', async () => {
-  const kept: Kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept, (each) => {
+test('never sends a service’s credentials to another registry, and restores them when the image is reverted', async () => {
+  const stored: StoredService = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored, (each) => {
     each.previous = each.spec
   })
   const sent = () => [updates().at(-1)?.registryAuth, updates().at(-1)?.query.get('registryAuthFrom')]
-  const away = await run({ kind: 'service.image', service: 'web', image: 'registry.corp:5000/web:1' })
+  const moved = await run({ kind: 'service.image', service: 'web', image: 'registry.corp:5000/web:1' })
   expect(sent()).toEqual([Buffer.from('{}').toString('base64'), null])
-  expect(away.undo).toMatchObject({ image: 'web:1', withRegistryAuth: true })
+  expect(moved.undo).toMatchObject({ image: 'web:1', withRegistryAuth: true })
   await run({ kind: 'service.image', service: 'web', image: 'web:1' })
   expect(sent()).toEqual([undefined, 'previous-spec'])
-  const without = await run({
+  const withoutCredentials = await run({
     kind: 'service.image',
     service: 'web',
     image: 'ghcr.io/shop/web:1',
     withRegistryAuth: true,
   })
-  expect(without.warnings.join()).toMatch(/no login for that registry; the nodes pull without one/)
+  expect(withoutCredentials.warnings.join()).toMatch(
+    /no credentials for that registry; the nodes pull anonymously/,
+  )
 })
 
-test('an update never takes the placement away: managers crash over that, and again at each start', async () => {
+test('an update never removes Placement, which would put managers in a crash loop', async () => {
   const placed = {
     ...startingSpec(),
     TaskTemplate: { ...startingSpec().TaskTemplate, Placement: { Constraints: ['node.role==worker'] } },
   }
-  const kept = { version: 1, spec: placed, previous: startingSpec() }
-  await serviceEngine(kept)
+  const stored = { version: 1, spec: placed, previous: startingSpec() }
+  await serviceEngine(stored)
   await run({ kind: 'service.edit', service: 'web', changes: [{ field: 'constraints', to: [] }] })
-  expect(kept.spec).toMatchObject({ TaskTemplate: { Placement: {} } })
-  kept.spec = placed
+  expect(stored.spec).toMatchObject({ TaskTemplate: { Placement: {} } })
+  stored.spec = placed
   await run({ kind: 'service.rollback', service: 'web' })
   expect(updates().at(-1)?.query.has('rollback')).toBe(false)
-  expect(kept.spec).toEqual({
+  expect(stored.spec).toEqual({
     ...startingSpec(),
     TaskTemplate: { ...startingSpec().TaskTemplate, Placement: {} },
   })
 })
 
-test('a restart counts ForceUpdate up, a rollback asks the engine for its own earlier spec', async () => {
-  const kept: Kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+test('a restart increments ForceUpdate, and a rollback uses Docker’s previous spec', async () => {
+  const stored: StoredService = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   await run({ kind: 'service.restart', service: 'web' })
-  expect(kept.spec).toMatchObject({ TaskTemplate: { ForceUpdate: 8 } })
+  expect(stored.spec).toMatchObject({ TaskTemplate: { ForceUpdate: 8 } })
   await expect(run({ kind: 'service.rollback', service: 'web' })).rejects.toMatchObject({
     code: 'input.invalid',
     field: 'service',
   })
-  kept.previous = startingSpec()
+  stored.previous = startingSpec()
   await run({ kind: 'service.rollback', service: 'web' })
   expect(updates().at(-1)?.query.get('rollback')).toBe('previous')
 })
 
-test('global services and jobs are not scaled', async () => {
-  const kept: Kept = { version: 5, spec: { ...startingSpec(), Mode: { Global: {} } } }
-  await serviceEngine(kept)
+test('global services and jobs cannot be scaled', async () => {
+  const stored: StoredService = { version: 5, spec: { ...startingSpec(), Mode: { Global: {} } } }
+  await serviceEngine(stored)
   await expect(run({ kind: 'service.scale', service: 'web', replicas: 4 })).rejects.toMatchObject({
     code: 'input.invalid',
     field: 'replicas',
@@ -257,7 +259,7 @@ test('global services and jobs are not scaled', async () => {
   expect(updates()).toEqual([])
 })
 
-test('a service that is not there is named', async () => {
+test('the error for a missing service includes its name', async () => {
   await serviceEngine({ version: 5, spec: startingSpec() })
   await expect(run({ kind: 'service.remove', service: 'nope' })).rejects.toMatchObject({
     code: 'engine.notFound',
@@ -265,7 +267,7 @@ test('a service that is not there is named', async () => {
   })
 })
 
-test('labels of a node: what someone else set stays, what both touched is a conflict', async () => {
+test('node labels: merges concurrent changes, and reports a conflict if both change the same label', async () => {
   let labels: Record<string, string> = { zone: 'a', theirs: 'new' }
   fake = await fakeEngine(({ path, body }) => {
     if (path === '/nodes') return { body: [] }
@@ -290,22 +292,22 @@ test('labels of a node: what someone else set stays, what both touched is a conf
     run({ kind: 'node.labels', node: 'node1', labels: { zone: 'c' }, from: { zone: 'a' } }),
   ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'a', now: 'b' } })
   await run({ kind: 'node.labels', node: 'node1', labels: { constructor: 'x' }, from: {} })
-  const { action: done } = await run({
+  const { action: recorded } = await run({
     kind: 'node.labels',
     node: 'node1',
     labels: {},
     from: { constructor: 'x' },
   })
-  const left = { zone: 'b', mine: '1', theirs: 'new' }
-  expect([labels, 'labels' in done && done.labels]).toEqual([left, left])
+  const remaining = { zone: 'b', mine: '1', theirs: 'new' }
+  expect([labels, 'labels' in recorded && recorded.labels]).toEqual([remaining, remaining])
   await expect(
     run({ kind: 'node.availability', node: 'node1', availability: 'drain', from: 'pause' }),
   ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'pause', now: 'active' } })
 })
 
-test('a change of a node on which the managers gave up for the moment is made from what is there then', async () => {
+test('retries a node update against the latest version after a manager timeout', async () => {
   let version = 3
-  let asked = 0
+  let calls = 0
   fake = await fakeEngine(({ path, query }) => {
     if (path === '/nodes') return { body: [] }
     if (path !== '/nodes/n1/update') {
@@ -314,8 +316,8 @@ test('a change of a node on which the managers gave up for the moment is made fr
         body: { ID: 'n1', Version: { Index: version }, Spec: spec, Description: { Hostname: 'node1' } },
       }
     }
-    asked += 1
-    if (asked === 1) {
+    calls += 1
+    if (calls === 1) {
       version += 1
       const message = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
       return { status: 500, body: { message } }
@@ -325,7 +327,7 @@ test('a change of a node on which the managers gave up for the moment is made fr
       : { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
   })
   await run({ kind: 'node.availability', node: 'node1', availability: 'drain' })
-  expect(asked).toBe(2)
+  expect(calls).toBe(2)
 })
 
 test('a label named __proto__ survives every change of its node', async () => {
@@ -337,7 +339,7 @@ test('a label named __proto__ survives every change of its node', async () => {
     return { body: path === '/nodes/n1/update' ? '' : node }
   })
   await run({ kind: 'node.availability', node: 'node1', availability: 'drain' })
-  const { action: done } = await run({
+  const { action: recorded } = await run({
     kind: 'node.labels',
     node: 'node1',
     labels: { zone: 'b' },
@@ -348,8 +350,8 @@ test('a label named __proto__ survives every change of its node', async () => {
     '{"Availability":"drain","Labels":{"__proto__":"1","zone":"a"},"Role":"worker"}',
     '{"Availability":"active","Labels":{"__proto__":"1","zone":"b"},"Role":"worker"}',
   ])
-  // What is told of it must be an action again.
-  expect(action.safeParse(done).success).toBe(true)
+  // The recorded action must still be valid.
+  expect(action.safeParse(recorded).success).toBe(true)
 })
 
 test.each([

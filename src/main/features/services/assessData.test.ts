@@ -3,7 +3,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { assessData, dataSettings, mayAffectData, type LastLocation } from './assessData.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import { byId, nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { byId, nodeOf } from '../../../testing/services/swarmFixtures.ts'
 
 const local = (name: string, more: object = {}) => ({
   Type: 'volume',
@@ -32,7 +32,7 @@ const taskOn = (node: string, { mount = local('db'), state = 'running', day = 1 
 
 interface Case extends Partial<SpecChange> {
   readonly tasks?: readonly object[]
-  /** Null: it was removed. */
+  /** Null if the node was removed. */
   readonly node2?: Partial<SwarmNode> | null
   readonly others?: readonly string[]
   readonly last?: LastLocation

@@ -1,34 +1,34 @@
-// Reads a service, changes one field of its spec and sends it back with the version it was read at. Where somebody else
-// was quicker ("update out of sequence") it reads again and re-applies.
+// Read-modify-write of a service spec with optimistic locking. If someone else updates the service first
+// ("update out of sequence"), the spec is read again and the change is reapplied.
 import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import { loginSent, ownLoginOf } from '../registries/index.ts'
+import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export interface SpecChange {
-  /** The whole new spec; throws an AppError where the change cannot be (any more). Called again after each re-read. */
+  /** Returns the complete new spec, or throws an AppError if the change is not possible. Runs on each retry. */
   readonly apply: (service: RawService) => RawSpec | Promise<RawSpec>
   readonly query?: Readonly<Record<string, string>>
-  /** X-Registry-Auth; left out, the service keeps the login it has, but for its own registry only. */
+  /** X-Registry-Auth. If omitted, the service keeps its credentials, provided the registry stays the same. */
   readonly registryAuth?: string | undefined
 }
 
 export interface ChangedService {
-  /** As read just before the change that was accepted. */
+  /** The service as it was just before the accepted update. */
   readonly before: RawService
   readonly warnings: readonly string[]
 }
 
-const attempts = 6
-const answer = z.looseObject({ Warnings: z.array(z.string()).nullish() })
+const MAX_ATTEMPTS = 6
+const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() })
 
 /**
- * POST /services/{id}/update. Errors: what `apply` throws, `engine.notFound`, `engine.conflict` where others keep
- * changing it faster than it can be read.
+ * POST /services/{id}/update. Errors: anything that `apply` throws, `engine.notFound`, and `engine.conflict`
+ * if every attempt loses to a concurrent update.
  */
 export async function changeService(
   engine: Engine,
@@ -38,28 +38,28 @@ export async function changeService(
 ): Promise<ChangedService> {
   for (let attempt = 1; ; attempt += 1) {
     const before = await readService(engine, reference, signal)
-    const spec = keepingPlacement(before.Spec, await change.apply(before))
-    const login = loginSent(change.registryAuth, ownLoginOf(before, imageOf(spec)))
+    const spec = preservePlacement(before.Spec, await change.apply(before))
+    const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
     try {
       const result = await rawRequest(
         engine,
         {
           method: 'POST',
           path: `/services/${encodeURIComponent(before.ID)}/update`,
-          query: { version: before.Version.Index, ...login.query, ...change.query },
+          query: { version: before.Version.Index, ...auth.query, ...change.query },
           body: spec,
-          registryAuth: login.registryAuth,
+          registryAuth: auth.registryAuth,
           about: `service ${before.Spec.Name}`,
         },
         signal,
       )
-      return { before, warnings: answer.safeParse(result).data?.Warnings ?? [] }
+      return { before, warnings: updateResponse.safeParse(result).data?.Warnings ?? [] }
     } catch (error) {
-      if (!isOutOfSequence(error)) throw swarmError(error, `service ${before.Spec.Name}`)
-      if (attempt === attempts) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, `service ${before.Spec.Name}`)
+      if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
-          `${before.Spec.Name} keeps being changed by someone else; ${attempts} attempts came too late.`,
+          `Could not update ${before.Spec.Name} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
           { cause: error },
         )
       }
@@ -69,28 +69,28 @@ export async function changeService(
 }
 
 /**
- * With tasks that have a Placement and a spec that has none, managers crash, and again at each start (swarmkit's nodeMatches reads
- * through a null pointer). An empty one means the same.
+ * If tasks have a Placement and the spec has none, managers go into a crash loop (SwarmKit's nodeMatches
+ * dereferences a nil pointer). An empty Placement has the same meaning and is safe.
  */
-const keepingPlacement = (before: RawSpec, after: RawSpec): RawSpec =>
+const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
   losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after
 
 export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
   Boolean(before.TaskTemplate.Placement) && !after.TaskTemplate.Placement
 
-/** How swarm refuses a version that is no longer the newest. */
-export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(engineWords(error))
+/** Swarm's error for an update that is based on an outdated version. */
+export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(getDockerMessage(error))
 
-/** The error for a change whose reader saw another value than there is now. */
-export function movedMeanwhile(
-  about: string,
+/** The error for a value that has changed since the caller read it. */
+export function staleValueError(
+  subject: string,
   was: unknown,
   now: unknown,
-  inWords: (value: unknown) => string = String,
+  format: (value: unknown) => string = String,
 ): AppError {
   return new AppError(
     'engine.conflict',
-    `${about} changed meanwhile: it was ${inWords(was)} when you looked and is ${inWords(now)} now.`,
+    `${subject} changed in the meantime: it was ${format(was)} and is now ${format(now)}.`,
     { details: { was, now } },
   )
 }

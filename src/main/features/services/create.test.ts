@@ -1,17 +1,17 @@
-// A new service against an HTTP server: settings that its draft has no field of its own for.
+// Covers settings that have no dedicated field in the service draft.
 import { expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
-it('gets secrets, logging and a user, as the docker command shown would give them', async () => {
+it('creates a service with secrets, logging and a user, matching the displayed Docker command', async () => {
   const fake = await fakeEngine(({ method, path }) => {
     if (path === '/secrets') return { body: [{ ID: 's1', Spec: { Name: 'key' } }] }
     if (path === '/services') return { body: [] }
     return method === 'POST' ? { status: 201, body: { ID: 'id-web' } } : undefined
   })
-  const wish = action.parse({
+  const request = action.parse({
     kind: 'service.create',
     draft: {
       name: 'web',
@@ -24,12 +24,12 @@ it('gets secrets, logging and a user, as the docker command shown would give the
       ],
     },
   })
-  expect(commandLine(wish)).toEqual([
+  expect(commandLine(request)).toEqual([
     'docker service create --name web --mode global --user www --secret source=key,target=key.pem ' +
       '--log-driver local --log-opt max-size=1m web:1',
   ])
   const tools = toolsWith({ logins: async () => null })
-  await runAction(wish, { engine: fake.engine, tools, signal: new AbortController().signal })
+  await runAction(request, { engine: fake.engine, tools, signal: new AbortController().signal })
   await fake.close()
   expect(fake.requests.find(({ path }) => path === '/services/create')?.body).toMatchObject({
     TaskTemplate: {

@@ -2,22 +2,22 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
-import type { Asked } from '../../core/actions/define.ts'
-import { familiarImage, parseImage } from '../../core/docker/imageReference.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
 import { isNewerVersion } from '../../core/images/newestVersion.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { listTasksOf } from '../../core/state/read/tasksOf.ts'
+import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import type { ImageRule } from '../../core/actions/tools.ts'
 import { checkMajorVersion } from './databaseVersion.ts'
-import { isLive } from './scene.ts'
+import { isLive } from './serviceContext.ts'
 
 type ImageAction = ActionOf<'service.image'>
 
 const digestOf = (image: string): string | null => parseImage(image).digest
-const tagOf = (image: string): string => familiarImage(withoutDigest(image))
+const tagOf = (image: string): string => toFamiliarImage(withoutDigest(image))
 const repositoryOf = (image: string): string => tagOf(image).replace(/:[^:/]+$/, '')
 const previousImageOf = ({ PreviousSpec: spec }: RawService): string => (spec ? imageOf(spec) : '')
 const describeImage = (image: string): string => image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, '$1')
@@ -27,8 +27,8 @@ const matches = (entry: string, image: string): boolean =>
   digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
 
 /**
- * Records what others did to the service since the last run.
- * @returns the action with the updated memory
+ * Records image changes made outside the rule since its last run.
+ * @returns the action with the updated `except` list
  * @throws AppError `engine.conflict` if the rule names a tag and would revert a release
  */
 export function observeService(action: ImageAction, service: RawService, rule?: ImageRule): ImageAction {
@@ -75,7 +75,7 @@ export async function findReasonToSkip(
   action: ImageAction,
   service: RawService,
   { image, failure }: ResolvedImage,
-  asked: Asked,
+  context: ActionContext,
 ): Promise<string | null> {
   const { Name: name } = service.Spec
   const current = imageOf(service.Spec)
@@ -88,7 +88,7 @@ export async function findReasonToSkip(
       `${name} was not updated, because ${withoutDigest(image)} could not be looked up: ${failure.reason}`,
       failure.kind === 'refused'
         ? {
-            hint: 'Save credentials for the registry in Settings ▸ Registries. Docker does not reveal those of a service.',
+            hint: 'Save credentials for the registry in Settings ▸ Registries. Docker does not reveal a service’s credentials.',
           }
         : {},
     )
@@ -116,7 +116,8 @@ export async function findReasonToSkip(
     )
   }
 
-  const tasks = (await listTasksOf(asked.engine, [normalized], new Map(), asked.signal)).get(service.ID) ?? []
+  const tasks =
+    (await listTasksOf(context.engine, [normalized], new Map(), context.signal)).get(service.ID) ?? []
   const isRollback = state.startsWith('rollback')
   // An automatic rollback clears the previous spec, so only the failed tasks still name the image.
   const hasFailed =
@@ -125,7 +126,7 @@ export async function findReasonToSkip(
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcepted || hasFailed || wasReplaced) {
-    if (!isExcepted) asked.tools.imageRule?.remember(action.service, { rejected: image })
+    if (!isExcepted) context.tools.imageRule?.remember(action.service, { rejected: image })
     const reason = `${name} keeps its image: ${describeImage(image)} failed or was rolled back before`
     if (action.newest !== undefined || tagOf(image) === tagOf(current)) return reason
     throw new AppError('operation.failed', `${reason}.`, {
@@ -138,7 +139,7 @@ export async function findReasonToSkip(
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
     // A one-time rule is removed after a success, and would never update the job.
-    if (asked.tools.imageRule?.isOneTime !== true) return reason
+    if (context.tools.imageRule?.isOneTime !== true) return reason
     throw new AppError('engine.conflict', `${reason}.`, {
       hint: 'Run the rule again when the job has finished.',
     })

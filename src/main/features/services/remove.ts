@@ -1,25 +1,24 @@
-// Remove a service.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks, placed, portsInWords, type ServiceScene } from './scene.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
 import { specFacts } from './specFacts.ts'
 import { defineAction } from '../../core/actions/define.ts'
-import { previewOn } from './scene.ts'
+import { previewServiceAction } from './serviceContext.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 
-/** DELETE /services/{id}. Its tasks stop after that. Errors: `engine.notFound`. */
+/** DELETE /services/{id}. The tasks stop asynchronously. Errors: `engine.notFound`. */
 export async function removeService(
   engine: Engine,
   action: RemoveAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const service = await readService(engine, action.service, signal)
   const { Name: name } = service.Spec
   await engineRequest(
@@ -36,44 +35,44 @@ export async function removeService(
   }
 }
 
-export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'commands' | 'asOf'> {
-  const { service, tasks, nodes, raw } = scene
+export function removePreview(context: ServiceContext): Omit<ActionPreview, 'commands' | 'asOf'> {
+  const { service, tasks, nodes, raw } = context
   const live = liveTasks(tasks)
-  const database = databaseIn(service.labels)
-  const ports = portsInWords(service.ports)
+  const database = readDatabaseRecord(service.labels)
+  const ports = formatPublishedPorts(service.ports)
   const volumes = [...new Set(specFacts(raw.Spec).volumes)]
-  const places = listed(
-    live.map((task) => placed(task, nodes)),
+  const locations = formatList(
+    live.map((task) => formatTaskLocation(task, nodes)),
     6,
   )
   return {
     title: `Remove ${service.name}?`,
-    intro: 'The service and its settings go for good.',
+    intro: 'The service and its settings are permanently removed.',
     consequences: [
       live.length === 0
-        ? consequence('idle', 'No task runs.')
+        ? consequence('idle', 'No tasks are running.')
         : consequence(
             'bad',
-            `${counted(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
-            places,
+            `${pluralize(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
+            locations,
           ),
       ...(ports.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${ports.length === 1 ? 'Port' : 'Ports'} ${listed(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
-              'Nobody answers there any more.',
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
+              'Clients can no longer connect.',
             ),
           ]),
-      consequence('bad', 'Its earlier version goes too.', 'There is no roll back after that.'),
+      consequence('bad', 'Its previous version is also removed.', 'You cannot roll back afterward.'),
       ...(database === null
         ? []
         : [
             consequence(
               'warn',
               `It is the database of ${database.app}.`,
-              'Remove… on its Database tab also detaches the app, and lets you add it again with its data.',
+              'Use Remove… on its Database tab instead to also detach the app. You can then add it again later with its data.',
             ),
           ]),
       ...(service.stack === null
@@ -82,15 +81,15 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
             consequence(
               'warn',
               `It belongs to stack ${service.stack}.`,
-              'The next deploy of that stack creates it again if its file still names it.',
+              'The next deploy of that stack recreates the service if it is still in the stack file.',
             ),
           ]),
       volumes.length === 0
-        ? consequence('ok', 'Networks, secrets and configs stay.')
+        ? consequence('ok', 'Networks, secrets and configs are kept.')
         : consequence(
             'ok',
-            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} ${volumes.length === 1 ? 'stays' : 'stay'}, with the data.`,
-            'Networks, secrets and configs stay too.',
+            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} ${volumes.length === 1 ? 'is' : 'are'} kept, including the data.`,
+            'Networks, secrets and configs are also kept.',
           ),
     ],
     confirm: `Remove ${service.name}`,
@@ -101,6 +100,6 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
 }
 
 export const remove = defineAction<'service.remove'>({
-  preview: (wish, asked) => previewOn(wish, asked, removePreview),
-  run: (wish, { engine, signal }) => removeService(engine, wish, signal),
+  preview: (action, context) => previewServiceAction(action, context, removePreview),
+  run: (action, { engine, signal }) => removeService(engine, action, signal),
 })

@@ -1,35 +1,35 @@
-// A new swarm on real machines, from a checked draft to a verified swarm, compared with what docker says there.
+// Sets up a new swarm on real servers and verifies it with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
   freshFolder,
   labDraft,
-  openProgram,
+  startSetupInstance,
   removeFolder,
-  type LabProgram,
+  type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { ran, stepOf } from '../../../testing/setup/programFixture.ts'
+import { runSetup, findStep } from '../../../testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram
+  let swarmdeck: SetupInstance
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3 })
-    program = await openProgram(folder)
+    swarmdeck = await startSetupInstance(folder)
   })
   afterAll(async () => {
-    await program.end()
+    await swarmdeck.end()
     await lab.down()
     removeFolder(folder)
   })
 
-  it('becomes a manager and two workers that docker lists as ready, with every way over the overlay open', async () => {
-    const id = await labDraft(program, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
-    const done = await ran(program, id)
+  it('has a ready manager, two ready workers and a working overlay network', async () => {
+    const id = await labDraft(swarmdeck, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
+    const done = await runSetup(swarmdeck, id)
     expect([done.operation.state, done.setup.state]).toEqual(['converged', 'done'])
-    expect(stepOf(done, 'Test the network').detail).toMatch(/3 nodes.*6 of 6/)
+    expect(findStep(done, 'Test the network').detail).toMatch(/3 nodes.*6 of 6/)
     const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'
     const listed = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
     const lines = listed.trim().split('\n')

@@ -1,8 +1,8 @@
-// What the run can repair on machines before they join, out of what was found there; each as the user left it ticked. Pure.
+// Derives from the findings the fixes that a run can apply before servers join.
 import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
 
-/** Of the remedies that a person would choose between, the first is offered; ways that are blocked need all of theirs. */
-const offered = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
+/** Remedies are usually alternatives, so only the first is offered. Blocked ports need all of their remedies. */
+const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
   const runnable = remedies.filter((remedy) => remedy.runnable)
   return about === 'reachability' ? runnable : runnable.slice(0, 1)
@@ -10,13 +10,13 @@ const offered = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
 
 const idOf = ({ machineId, id }: Remedy): string => `${machineId}/${id}`
 
-/** Whether the run repairs all of it that can be repaired. */
+/** True if the finding has fixes and all of them are selected. */
 export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolean {
-  const ids = offered(finding).map(idOf)
+  const ids = offeredRemedies(finding).map(idOf)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }
 
-/** One for each remedy, though several machines may miss the same. */
+/** Returns one repair per remedy, even if findings on several servers suggest it. */
 export function repairsOf(
   checks: readonly MachineCheck[],
   { repairs }: Pick<SetupChoices, 'repairs'>,
@@ -25,24 +25,24 @@ export function repairsOf(
   const found = new Map<string, Repair>()
   for (const { findings } of checks) {
     for (const finding of findings) {
-      for (const remedy of offered(finding)) {
+      for (const remedy of offeredRemedies(finding)) {
         const { machineId, label, commands, note, keep, destructive } = remedy
         const id = idOf(remedy)
         const name = names.get(machineId) ?? machineId
-        const lasts =
+        const persistenceNote =
           keep === undefined || keep.length === 0
             ? ''
-            : ` Lasts until ${name} restarts; to keep it, run there: ${keep.join(' && ')}`
+            : ` Lasts until ${name} restarts. To make it permanent, run: ${keep.join(' && ')}`
         found.set(id, {
           id,
           machineId,
           label,
           title: label.includes(name) ? label : `${label} on ${name}`,
           commands,
-          note: `${note}${lasts}`.trim(),
+          note: `${note}${persistenceNote}`.trim(),
           finding: finding.text,
           needed: finding.severity === 'blocking',
-          // What may be lost for good is never ticked by itself.
+          // Destructive fixes are never selected by default.
           chosen: repairs[id] ?? destructive !== true,
         })
       }

@@ -1,66 +1,66 @@
-// What is kept of a set-up between runs of the program: the choices, and what a run rests on and has learned. Never a secret,
-// and nothing that was found: what a check saw may be otherwise by now.
+// The stored form of a setup: the user's choices and the run's spec. It contains no secrets, and no check
+// results because those go stale.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { setupChoices, swarmOptions, usualVerifyImage } from '../../../shared/model/setup.ts'
+import { setupChoices, swarmOptions, defaultVerifyImage } from '../../../shared/model/setup.ts'
 
-/** One machine as the run sees it: decided when it began, so that a later check cannot move it. */
-export const sceneMachine = z.object({
+/** Fixed when the run starts, so that a later check cannot change it. */
+export const machineSpec = z.object({
   id: z.string(),
-  /** Its host name. */
+  /** The hostname. */
   name: z.string(),
-  /** What it advertises. */
+  /** The advertise address. */
   address: z.string(),
   role: z.enum(['manager', 'worker']),
 })
-export type SceneMachine = z.infer<typeof sceneMachine>
+export type MachineSpec = z.infer<typeof machineSpec>
 
-/** What a run rests on, and what it learned on its way. */
-export const runScene = z.object({
+/** The inputs of a run, plus the IDs that it discovers. Stored in the document's `scene` field. */
+export const runSpec = z.object({
   setupId: z.string(),
   kind: z.enum(['new', 'join']),
   name: z.string(),
-  machines: z.array(sceneMachine),
-  /** The machine that the swarm is made on; null where one is joined. */
+  machines: z.array(machineSpec),
+  /** The ID of the server that creates the swarm. Null when joining an existing swarm. */
   first: z.string().nullable(),
   options: swarmOptions,
   verifyImage: z.string().nullable(),
-  /** The smallest MTU between the machines, in bytes, where it is less than Docker takes for granted. */
+  /** The smallest MTU among the servers, in bytes. Null unless it is below Docker's default. */
   mtu: z.number().int().nullable().default(null),
-  /** The swarm that is joined, or the one made once it is. */
+  /** Null until the swarm has been created or read. */
   swarmId: z.string().nullable(),
-  /** Node ids of managers known to lead that swarm: a machine that knows one of them is in it. */
+  /** Node IDs of the swarm's managers. A server that knows any of them belongs to the swarm. */
   managers: z.array(z.string()),
-  /** Where machines were sent to join, as `host:port`. */
+  /** The manager addresses (`host:port`) that servers were told to join. */
   doors: z.array(z.string()).default([]),
-  /** By machine, once it has joined. */
+  /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
-  /** The saved connection; `added` where this set-up saved it, else what it was called before. */
+  /** `added` is true if this setup created the connection. Otherwise, `nameBefore` holds its previous name. */
   connection: z.object({ id: z.string(), added: z.boolean(), nameBefore: z.string().optional() }).nullable(),
 })
-export type RunScene = z.infer<typeof runScene>
+export type RunSpec = z.infer<typeof runSpec>
 
-const present = z.object({
+const currentDocument = z.object({
   id: z.string(),
   kind: z.enum(['new', 'join']),
   connectionId: z.string().nullable(),
   createdAt: z.iso.datetime(),
   updatedAt: z.iso.datetime(),
   choices: setupChoices,
-  scene: runScene.nullable(),
-  /** Machines that a run has sent into the swarm: what is found there may be its doing. */
+  scene: runSpec.nullable(),
+  /** IDs of the servers on which a run has started an init or join. */
   begun: z.array(z.string()),
-  /** Written as `stopped` before anything is done, so that a program that is killed leaves the truth. */
+  /** Set to `stopped` before a run starts, so that it is correct if the process is killed. */
   ended: z.enum(['stopped', 'undone', 'done']).nullable(),
-  /** The last run took machines out, and has not taken out all. */
+  /** True if an undo has started but not finished. */
   isUndoing: z.boolean().default(false),
-  /** The operation that works on its machines or did last, and the program that runs it. */
+  /** The current or most recent operation, and the process that runs it. */
   operation: z.object({ id: z.string(), program: z.string(), at: z.iso.datetime() }).nullable(),
 })
-export type SetupDocument = z.infer<typeof present>
+export type SetupDocument = z.infer<typeof currentDocument>
 
-/** What releases before had in place of `begun` and `ended`. */
-const releasedRun = z.object({
+/** Earlier releases stored this instead of `begun` and `ended`. */
+const legacyRun = z.object({
   state: z.enum(['running', 'stopped', 'undoing', 'undone', 'done']),
   steps: z.array(
     z.object({
@@ -72,22 +72,22 @@ const releasedRun = z.object({
   ),
 })
 const extras = z.object({ extras: z.object({ verifyImage: z.string().nullable() }) })
-const released = z.looseObject({
+const legacyDocument = z.looseObject({
   choices: z.looseObject({}),
   scene: z.looseObject({}).nullable(),
-  run: releasedRun.nullable(),
+  run: legacyRun.nullable(),
 })
 
-const withVerifyImage = (given: Record<string, unknown>): Record<string, unknown> => {
-  const found = extras.safeParse(given)
-  return found.success ? { ...given, verifyImage: found.data.extras.verifyImage } : given
+const withVerifyImage = (input: Record<string, unknown>): Record<string, unknown> => {
+  const found = extras.safeParse(input)
+  return found.success ? { ...input, verifyImage: found.data.extras.verifyImage } : input
 }
 
-export const setupDocument = z.preprocess((given) => {
-  const before = released.safeParse(given)
-  if (!before.success) return given
-  const { run, scene, choices, ...rest } = before.data
-  const wasSent = (run?.steps ?? []).filter(
+export const setupDocument = z.preprocess((input) => {
+  const legacy = legacyDocument.safeParse(input)
+  if (!legacy.success) return input
+  const { run, scene: spec, choices, ...rest } = legacy.data
+  const startedSteps = (run?.steps ?? []).filter(
     ({ kind, state, startedAt }) =>
       ['init', 'joinManager', 'joinWorker'].includes(kind) &&
       startedAt !== null &&
@@ -98,15 +98,15 @@ export const setupDocument = z.preprocess((given) => {
   return {
     ...rest,
     choices: withVerifyImage(choices),
-    scene: scene === null || run?.state === 'undone' ? null : withVerifyImage(scene),
-    begun: wasSent.flatMap(({ machineId }) => machineId ?? []),
+    scene: spec === null || run?.state === 'undone' ? null : withVerifyImage(spec),
+    begun: startedSteps.flatMap(({ machineId }) => machineId ?? []),
     ended: run === null ? null : run.state === 'done' || run.state === 'undone' ? run.state : 'stopped',
     isUndoing,
     operation: null,
   }
-}, present)
+}, currentDocument)
 
-/** An empty draft. @param name of the connection that will be saved, or of the one that is joined */
+/** @param name the name of the new or existing connection */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {
   const at = new Date().toISOString()
   return {
@@ -121,7 +121,7 @@ export function emptyDocument(name: string, connectionId: string | null): SetupD
       machines: [],
       plans: {},
       options: swarmOptions.parse({}),
-      verifyImage: usualVerifyImage,
+      verifyImage: defaultVerifyImage,
       repairs: {},
       accepted: [],
     },

@@ -1,11 +1,11 @@
-// Networks, secrets and configs that are there by the time a deploy creates them.
+// Objects that already exist when a deploy tries to create them.
 import { describe, expect, it } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
 
 const labels = { 'com.docker.stack.namespace': 'shop' }
 
-/** An engine that has the secret shop_key with this value, of the same stack. */
+/** A fake engine on which the same stack already has the secret shop_key with this value. */
 const engineWith = (data: string) =>
   fakeEngine(({ method, path, body }) => {
     if (path === '/secrets/create') {
@@ -20,41 +20,41 @@ const engineWith = (data: string) =>
   })
 
 it.each([
-  ['the same value is taken', 'bWluZQ==', 's1'],
-  ['another value is refused', 'dGhlaXJz', null],
-])('of a secret that someone else deployed meanwhile, %s', async (_, theirs, id) => {
+  ['the same value is accepted', 'bWluZQ==', 's1'],
+  ['a different value is rejected', 'dGhlaXJz', null],
+])('if someone else has just deployed the secret, %s', async (_, theirs, id) => {
   const fake = await engineWith(theirs)
   const body = { Name: 'shop_key', Labels: labels, Data: 'bWluZQ==' }
   const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' } as const
-  const wish = { kind: 'secret', name: 'shop_key', body, live: null, verb: 'create', newName } as const
-  const applied = applyObject(fake.engine, wish, 'shop', new AbortController().signal)
+  const secret = { kind: 'secret', name: 'shop_key', body, live: null, verb: 'create', newName } as const
+  const applied = applyObject(fake.engine, secret, 'shop', new AbortController().signal)
   if (id === null)
     await expect(applied).rejects.toMatchObject({ code: 'engine.conflict', details: { newName } })
   else expect(await applied).toBe(id)
   await fake.close()
 })
 
-describe('a network whose name is taken by now', () => {
+describe('creating a network whose name is taken', () => {
   const message = 'network with name shop_report already exists'
-  /** @param there the swarm's network of that name; null: only this machine has one */
-  async function created(there: object | null): Promise<unknown> {
+  /** @param existing the swarm network with that name, or null if only a node-local network has it */
+  async function tryCreate(existing: object | null): Promise<unknown> {
     const fake = await fakeEngine(({ method }) => {
       if (method === 'POST') return { status: 409, body: { message } }
-      return there === null ? undefined : { body: there }
+      return existing === null ? undefined : { body: existing }
     })
     const network = { name: 'shop_report', body: { Driver: 'overlay' } }
     const signal = new AbortController().signal
-    const ended = await createNetwork(fake.engine, network, 'shop', signal).catch((error: unknown) => error)
+    const result = await createNetwork(fake.engine, network, 'shop', signal).catch((error: unknown) => error)
     await fake.close()
-    return ended
+    return result
   }
 
-  it('is as asked where an earlier attempt made it, whose answer was lost', async () => {
-    expect(await created({ Name: 'shop_report', Labels: labels })).toBe(false)
+  it('succeeds if an earlier attempt created it but lost the response', async () => {
+    expect(await tryCreate({ Name: 'shop_report', Labels: labels })).toBe(false)
   })
 
-  it('is refused in the engine’s own words where the swarm has none of that name', async () => {
-    expect(await created(null)).toMatchObject({
+  it('fails with Docker’s message if no swarm network has that name', async () => {
+    expect(await tryCreate(null)).toMatchObject({
       code: 'engine.conflict',
       message: expect.stringContaining(message),
     })

@@ -1,22 +1,22 @@
-// Sends the networks, secrets and configs of a plan, and takes services away; each can be done again where the answer was lost.
+// Creates and removes the objects of a plan. Every request is safe to retry after a lost response.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest, rawRequest } from '../../core/docker/engineRequest.ts'
 import { isOutOfSequence } from '../services/index.ts'
-import { overlayRefusal } from '../../core/state/overlayPart.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
-import { isTaken } from './applyService.ts'
-import type { WantedObject } from './heldPlans.ts'
-import { at } from '../../../shared/util/json.ts'
-import { liveObject } from './liveStack.ts'
+import { explainOverlayError } from '../../core/state/overlayCheck.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { isNameTaken } from './applyService.ts'
+import type { DesiredObject } from './pendingPlans.ts'
+import { getPath } from '../../../shared/util/json.ts'
+import { parseLiveObject } from './liveStack.ts'
 
-const created = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
+const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
- * POST /networks/create. One that this stack has by now is as asked. @returns whether it was created.
- * Errors: `engine.conflict`, the engine's own.
+ * Returns false if this stack already has the network.
+ * Errors: `engine.conflict`, or any Docker error.
  */
 export async function createNetwork(
   engine: Engine,
@@ -26,59 +26,67 @@ export async function createNetwork(
 ): Promise<boolean> {
   const about = `network ${name}`
   try {
-    const whole = { ...body, Name: name }
-    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: whole, about }, signal)
+    const namedBody = { ...body, Name: name }
+    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: namedBody, about }, signal)
     return true
   } catch (error) {
-    if (!isTaken(error)) throw await overlayRefusal(engine, swarmError(error, about), signal)
+    if (!isNameTaken(error)) throw await explainOverlayError(engine, toSwarmError(error, about), signal)
     const path = `/networks/${encodeURIComponent(name)}`
-    const there = await engineRequest(
+    const existing = await engineRequest(
       engine,
       { method: 'GET', path, query: { scope: 'swarm' }, about },
       signal,
-    ).catch((missed: unknown) => {
-      // What has the name is no network of the swarm, but of this one machine.
-      const isLocal = missed instanceof AppError && missed.code === 'engine.notFound'
-      throw isLocal ? swarmError(error, about) : missed
+    ).catch((lookupError: unknown) => {
+      // The name belongs to a network that is local to this node.
+      const isLocal = lookupError instanceof AppError && lookupError.code === 'engine.notFound'
+      throw isLocal ? toSwarmError(error, about) : lookupError
     })
-    if (at(there, 'Labels', 'com.docker.stack.namespace') === stack) return false
-    throw new AppError('engine.conflict', `The network ${name} was created meanwhile.`, {
-      cause: error,
-    })
+    if (getPath(existing, 'Labels', 'com.docker.stack.namespace') === stack) return false
+    throw new AppError(
+      'engine.conflict',
+      `The network ${name} was created by someone else during the deploy.`,
+      {
+        cause: error,
+      },
+    )
   }
 }
 
 /**
- * POST /secrets/create, /configs/create, or …/{id}/update where it is there. @returns its id.
- * Errors: `engine.conflict` where its data is another than the live one: no engine changes that; `details.newName` settles it.
+ * Creates a secret or config, or updates it if it exists, and returns its ID.
+ * Errors: `engine.conflict` if the data differs, because it is immutable. `details.newName` suggests a new name.
  */
 export async function applyObject(
   engine: Engine,
-  { kind, name, body, live, newName }: WantedObject,
+  { kind, name, body, live, newName }: DesiredObject,
   stack: string,
   signal: AbortSignal,
 ): Promise<string> {
   const about = `${kind} ${name}`
-  let there = live
-  if (there === null) {
+  let existing = live
+  if (existing === null) {
     try {
-      const made = await rawRequest(engine, { method: 'POST', path: `/${kind}s/create`, body, about }, signal)
-      const { ID, Id } = created.parse(made)
+      const response = await rawRequest(
+        engine,
+        { method: 'POST', path: `/${kind}s/create`, body, about },
+        signal,
+      )
+      const { ID, Id } = createResponse.parse(response)
       return ID ?? Id ?? ''
     } catch (error) {
-      if (!isTaken(error)) throw swarmError(error, about)
-      there = await readObject(engine, kind, name, signal)
-      if (there.stack !== stack) {
-        throw new AppError('engine.conflict', `The ${about} was created meanwhile.`, {
+      if (!isNameTaken(error)) throw toSwarmError(error, about)
+      existing = await readObject(engine, kind, name, signal)
+      if (existing.stack !== stack) {
+        throw new AppError('engine.conflict', `The ${about} was created by someone else during the deploy.`, {
           cause: error,
         })
       }
-      // An earlier attempt whose answer was lost, or somebody who deploys the same stack with a value of their own: only
-      // the engine can compare the two, and does so on an update.
+      // Either an earlier attempt lost its response, or someone is deploying the same stack with another value.
+      // Only Docker can compare the two values, which it does on an update.
     }
   }
-  const { id } = there
-  let { version } = there
+  const { id } = existing
+  let { version } = existing
   for (let attempt = 1; ; attempt += 1) {
     try {
       const path = `/${kind}s/${encodeURIComponent(id)}/update`
@@ -89,13 +97,13 @@ export async function applyObject(
         version = (await readObject(engine, kind, id, signal)).version
         continue
       }
-      const said = swarmError(error, about)
-      if (!/only updates to labels/i.test(said.message)) throw said
+      const failure = toSwarmError(error, about)
+      if (!/only updates to labels/i.test(failure.message)) throw failure
       throw new AppError(
         'engine.conflict',
-        `The value of ${about} is another than the live one, and Swarm cannot change it.`,
+        `The value of ${about} differs from the deployed value, and Swarm cannot change it.`,
         {
-          hint: 'Rotate it, or give it another name in the file (name: …), as with a version at its end.',
+          hint: 'Rotate it, or give it a new name in the file (name: …), for example with a version suffix.',
           ...(newName === undefined ? {} : { details: { newName } }),
           cause: error,
         },
@@ -106,17 +114,17 @@ export async function applyObject(
 
 async function readObject(
   engine: Engine,
-  kind: WantedObject['kind'],
+  kind: DesiredObject['kind'],
   reference: string,
   signal: AbortSignal,
 ) {
   const path = `/${kind}s/${encodeURIComponent(reference)}`
-  return liveObject(
+  return parseLiveObject(
     await engineRequest(engine, { method: 'GET', path, about: `${kind} ${reference}` }, signal),
   )
 }
 
-/** DELETE of one of the swarm's objects; one that is gone already is as asked. */
+/** Succeeds if the object is already gone. */
 export async function removeObject(
   engine: Engine,
   kind: 'service' | 'network' | 'secret' | 'config',

@@ -1,14 +1,13 @@
-// Two revisions compared by what they ask for, and what runs by what was deployed.
 import { describe, expect, it } from 'vitest'
-import { writtenAlike } from '../../core/compose/export/writtenAlike.ts'
-import { liveService, type LiveStack } from '../../core/compose/export/liveRecords.ts'
-import { askedFor, compareRequests } from './compareRevisions.ts'
-import { canonical } from '../services/canonical.ts'
-import { driftOfStack } from './driftOfStack.ts'
+import { renderForDiff } from '../../core/compose/export/renderForDiff.ts'
+import { liveService, type LiveStack } from '../../core/compose/export/liveSchemas.ts'
+import { loadStackRequests, compareRequests } from './compareRevisions.ts'
+import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'
+import { findStackDrift } from './stackDrift.ts'
 import { digestsOf } from '../services/fieldDiff.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { serviceFields } from '../services/serviceFields.ts'
-import { standingDeploys } from './standingDeploys.ts'
+import { findLiveRevisions } from './liveRevisions.ts'
 
 const source = (text: string, files: Record<string, string> = {}, env: Record<string, string> = {}) => ({
   files: Object.entries({ 'stack.yml': text, ...files }).map(([path, content]) => ({
@@ -20,13 +19,13 @@ const source = (text: string, files: Record<string, string> = {}, env: Record<st
   env,
   profiles: [],
 })
-const asked = (...given: Parameters<typeof source>) => {
-  const requests = askedFor(source(...given), 'shop')
+const loadRequests = (...args: Parameters<typeof source>) => {
+  const requests = loadStackRequests(source(...args), 'shop')
   if (requests === null) throw new Error('the file does not load')
   return requests
 }
 
-describe('two revisions', () => {
+describe('comparing two revisions', () => {
   const first = `version: '3.8'
 services:
   web:
@@ -51,14 +50,14 @@ volumes: { data: {} }
 configs: { motd: { file: ./motd.txt } }
 `
   const items = compareRequests(
-    asked(first, { 'motd.txt': 'hi' }),
-    asked(second, { 'motd.txt': 'hello' }, { TAG: '2.0' }),
+    loadRequests(first, { 'motd.txt': 'hi' }),
+    loadRequests(second, { 'motd.txt': 'hello' }, { TAG: '2.0' }),
   )
-  const of = (name: string, kind = 'service') =>
+  const findItem = (name: string, kind = 'service') =>
     items.find((item) => item.name === `shop_${name}` && item.kind === kind)
 
-  it('differ by field, with the variables of then, and not by how they are written', () => {
-    const web = of('web')
+  it('compares fields with each revision’s variables, and ignores formatting', () => {
+    const web = findItem('web')
     expect(web?.verb).toBe('update')
     expect(web?.fields.map(({ name, now, after }) => [name, now, after])).toEqual([
       ['image', 'web:1.0', 'web:2.0'],
@@ -68,27 +67,27 @@ configs: { motd: { file: ./motd.txt } }
     expect(JSON.stringify(items)).not.toContain('second')
   })
 
-  it('name what only one of them has, and what is the same in both', () => {
-    expect([of('old')?.verb, of('fresh')?.verb]).toEqual(['remove', 'create'])
-    expect(of('data', 'volume')?.verb).toBe('create')
-    expect(of('default', 'network')?.verb).toBe('leave')
+  it('lists added, removed and unchanged objects', () => {
+    expect([findItem('old')?.verb, findItem('fresh')?.verb]).toEqual(['remove', 'create'])
+    expect(findItem('data', 'volume')?.verb).toBe('create')
+    expect(findItem('default', 'network')?.verb).toBe('leave')
   })
 
-  it('tell another content of a config, not the content', () => {
-    expect(of('motd', 'config')?.fields).toMatchObject([{ name: 'content', now: '2 B', after: '5 B' }])
+  it('reports that a config changed without showing its content', () => {
+    expect(findItem('motd', 'config')?.fields).toMatchObject([{ name: 'content', now: '2 B', after: '5 B' }])
     expect(JSON.stringify(items)).not.toContain('hello')
   })
 })
 
-describe('what runs', () => {
+describe('comparing the running stack with its files', () => {
   const text = "version: '3.8'\nservices: { web: { image: 'web:1.0', deploy: { replicas: 2 } } }\n"
-  const [service] = asked(text).services
+  const [service] = loadRequests(text).services
   const spec = service?.spec ?? {}
   const scaled = { ...spec, Name: 'shop_web', Mode: { Replicated: { Replicas: 5 } } }
 
-  it('is told with the live value and the one that was deployed', () => {
-    const kept = revisionFixture(1, {
-      digests: { shop_web: digestsOf(serviceFields(canonical(spec, new Map()))) },
+  it('reports the live value and the deployed value', () => {
+    const revision = revisionFixture(1, {
+      digests: { shop_web: digestsOf(serviceFields(canonicalizeSpec(spec, new Map()))) },
     })
     const live = {
       services: [
@@ -99,24 +98,24 @@ describe('what runs', () => {
           stack: 'shop',
           labels: {},
           spec: scaled,
-          standing: { runs: null, running: 2, desired: 2, paused: false },
+          status: { runs: null, running: 2, desired: 2, paused: false },
         },
       ],
       networks: [],
       secrets: [],
       configs: [],
     }
-    const standing = standingDeploys([kept], live, 'shop')
-    expect(driftOfStack(standing, () => source(text), live, 'shop')).toEqual([
+    const effective = findLiveRevisions([revision], live, 'shop')
+    expect(findStackDrift(effective, () => source(text), live, 'shop')).toEqual([
       { service: 'shop_web', fields: [{ name: 'replicas', now: '5', after: '2', drift: true }] },
     ])
-    expect(driftOfStack(standing, () => null, live, 'shop')[0]?.fields[0]).toMatchObject({
+    expect(findStackDrift(effective, () => null, live, 'shop')[0]?.fields[0]).toMatchObject({
       now: '5',
       after: null,
     })
   })
 
-  it('and what files would make are written alike, so that only what differs does', () => {
+  it('formats both sides the same way, so only real differences show', () => {
     const live: LiveStack = {
       stack: 'shop',
       services: [liveService.parse({ ID: 's', Spec: scaled })],
@@ -125,7 +124,7 @@ describe('what runs', () => {
       configs: [],
       pools: { ranges: [], size: 24 },
     }
-    const both = writtenAlike(live, asked(text))
+    const both = renderForDiff(live, loadRequests(text))
     const differ = both.files.split('\n').filter((line) => !both.live.split('\n').includes(line))
     expect(both.live).toContain('replicas: 5')
     expect(differ.map((line) => line.trim())).toContain('replicas: 2')

@@ -1,32 +1,35 @@
-// Deploys the newest commit of a stack's repository without anybody looking at the plan: only where that is safe.
+// Deploys the newest commit of a stack's repository without a plan review, if that is safe.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { deployHeld } from './deployStack.ts'
-import { followedLocation, fromGit, planNewest, readNewestFiles } from './planNewest.ts'
-import { checkUnattendedPlan, heldBack } from './unattendedChecks.ts'
+import { deployPlan } from './deployStack.ts'
+import { followedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planNewest.ts'
+import { checkUnattendedPlan, heldBackError } from './unattendedChecks.ts'
 import type { StackActionTools } from './tools.ts'
 
-type Wish = ActionOf<'stack.deployNewest'>
+type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
-/** Errors: those of planning and deploying; `stack.blocked`, too, if a service would be removed or a rule must not deploy the plan. */
+/**
+ * Throws planning and deploy errors. Also throws `stack.blocked` if a service would be removed, or if a rule
+ * must not deploy the plan.
+ */
 export async function deployNewest(
   engine: Engine,
-  action: Wish,
+  action: DeployNewestAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { stack } = action
   const { stacks, logins } = tools
   const request = { connectionId: tools.connection.id, stack }
   const isUnattended = tools.caller.ruleId !== undefined
-  const swarmId = (await tools.picture(signal)).info?.swarmId ?? ''
+  const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
   const history = stacks.revisions.list(swarmId, stack)
-  const last = history[0] ?? fromGit(history, stack)
+  const last = history[0] ?? getLastGitRevision(history, stack)
   const { source, dropsEdits } = await readNewestFiles(
     history,
     { ...request, from: action.from },
@@ -34,22 +37,22 @@ export async function deployNewest(
     signal,
   )
   if (isUnattended && dropsEdits)
-    throw heldBack(
+    throw heldBackError(
       stack,
       'editsUnknown',
       `its files were edited in Swarmdeck, and the repository no longer has the deployed commit to merge the edits from.`,
     )
   // Cloning can take minutes, so the cluster state is read again.
-  const state = await tools.picture(signal)
-  const held = await planNewest(
+  const state = await tools.clusterState(signal)
+  const pending = await planNewest(
     { engine, state, logins, stacks },
     { ...request, source, isUnattended },
     signal,
   )
   try {
     // A commit must not bring back a removed stack. The plan asked Docker directly, while the cluster state can lag.
-    if (held.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
-      throw stackRemoved(stack)
+    if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
+      throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)
       throw new AppError(
         'engine.conflict',
@@ -58,50 +61,49 @@ export async function deployNewest(
           hint: 'Check the stack’s history, then try again.',
         },
       )
-    refuseRemovals(held.plan)
-    if (isUnattended) checkUnattendedPlan(held, [last, ...history.slice(1)], state)
+    assertNoRemovals(pending.plan)
+    if (isUnattended) checkUnattendedPlan(pending, [last, ...history.slice(1)], state)
   } catch (error) {
-    stacks.plans.drop(held.plan.id)
+    stacks.plans.drop(pending.plan.id)
     throw error
   }
-  const accepted = await deployHeld(engine, held, action, tools, signal)
-  return { ...accepted, warnings: [...accepted.warnings, ...driftInWords(held.plan)] }
+  const accepted = await deployPlan(engine, pending, action, tools, signal)
+  return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pending.plan)] }
 }
 
-const stackRemoved = (stack: string): AppError =>
-  new AppError('engine.notFound', `${stack} has no services: somebody removed it.`, {
+const stackRemovedError = (stack: string): AppError =>
+  new AppError('engine.notFound', `${stack} has no services because it was removed.`, {
     hint: 'Deploy it from its history to bring it back.',
   })
 
-function refuseRemovals({ stack, items }: StackPlan): void {
+function assertNoRemovals({ stack, items }: StackPlan): void {
   const removed = items.filter(({ verb }) => verb === 'remove').map(({ name }) => name)
   if (removed.length === 0) return
-  throw new AppError('stack.blocked', `The newest files of ${stack} would remove ${listed(removed)}.`, {
-    hint: 'Look at the plan, and deploy it by hand if that is right.',
+  throw new AppError('stack.blocked', `The newest files of ${stack} would remove ${formatList(removed)}.`, {
+    hint: 'Review the plan, and deploy it manually if this is intended.',
   })
 }
 
-/** What somebody changed by hand and this deploy puts back. */
-const driftInWords = ({ items }: StackPlan): string[] =>
+const describeRevertedDrift = ({ items }: StackPlan): string[] =>
   items.flatMap(({ name, fields }) => {
     const changed = fields.filter(({ drift }) => drift)
-    const words = changed.map(
-      (field) => `${field.name} was ${field.now ?? 'removed'}, is ${field.after ?? 'removed'} again`,
+    const descriptions = changed.map(
+      (field) => `${field.name} (${field.now ?? 'removed'} → ${field.after ?? 'removed'})`,
     )
-    return words.length === 0 ? [] : [`${name} was changed by hand: ${words.join('; ')}`]
+    return descriptions.length === 0 ? [] : [`Reverted manual changes to ${name}: ${descriptions.join('; ')}`]
   })
 
-/** Reads no repository: previews are made again every few seconds. */
+/** Does not read the repository, because previews refresh every few seconds. */
 export async function deployNewestPreview(
-  { stack, from }: Wish,
+  { stack, from }: DeployNewestAction,
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const { info } = await tools.picture(signal)
+  const { info } = await tools.clusterState(signal)
   const git = followedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
   return {
     title: `Deploy the newest commit of ${stack}?`,
-    intro: `The newest files of ${git.ref === '' ? 'the default branch' : git.ref} are planned and deployed.`,
+    intro: `Plans and deploys the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
     consequences: [
       consequence('ok', 'Only services that the files change are updated.', ''),
       consequence('idle', 'Nothing is deployed if the files have errors or would remove a service.', ''),
@@ -110,6 +112,6 @@ export async function deployNewestPreview(
     confirm: `Deploy ${stack}`,
     destructive: false,
     typedName: null,
-    note: 'Can be undone by going back to the revision before.',
+    note: 'You can undo this by rolling back to the previous revision.',
   }
 }

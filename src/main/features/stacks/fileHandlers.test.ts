@@ -1,14 +1,13 @@
-// Adapting files that go on from a deploy: a build is told the variables of then, but for what may be a secret.
 import { expect, it } from 'vitest'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
 
-it('fills the variables of the last deploy into what is built, and only names secrets', async () => {
+it('uses the last deploy’s variables in a build, with placeholders for secrets', async () => {
   const handlers = stackFileHandlers(
     { env: {} },
     {
       revisions: { get: () => revisionFixture(3, { variables: ['TAG', 'NPM_TOKEN'] }) },
-      variables: { kept: () => ({ TAG: '2.14', NPM_TOKEN: 'hush' }) },
+      variables: { get: () => ({ TAG: '2.14', NPM_TOKEN: 'hush' }) },
     },
     { list: () => [] },
   )

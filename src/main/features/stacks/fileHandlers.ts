@@ -1,4 +1,4 @@
-// Files of stacks: brought in from a folder or from Git, and made fit for a swarm.
+// Imports stack files from a folder or from Git, and adapts them for Swarm.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
@@ -6,30 +6,30 @@ import { adaptStack } from '../../core/compose/adapt/adaptStack.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
-import { withEarlierVariables, type KeptDeploys } from './earlierVariables.ts'
+import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
 import type { ShareProfiles } from '../storage/index.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'readFolder' | 'readGit'>
 
 export function stackFileHandlers(
   git: GitDeps,
-  stacks: KeptDeploys,
+  stacks: RevisionStores,
   shares: Pick<ShareProfiles, 'list'>,
 ): StackFileHandlers {
   return {
     adapt: async ({ source, stack, choices, nodes, managers }) => {
-      const env = shownEnv(withEarlierVariables(source, stacks).source.env, source.env)
+      const env = redactEnv(withInheritedVariables(source, stacks).source.env, source.env)
       return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
     },
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
-    readGit: async (place, { signal }) => (await readRepository(place, git, signal)).source,
+    readGit: async (location, { signal }) => (await readRepository(location, git, signal)).source,
   }
 }
 
-/** What may be a secret stays in main, unless the page itself has sent it: there its name stands for it. */
-const shownEnv = (whole: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
+/** Replaces possible secrets with `${NAME}` so they stay in the main process, unless the renderer sent them. */
+const redactEnv = (all: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
   Object.fromEntries(
-    Object.entries(whole).map(([name, value]) => [
+    Object.entries(all).map(([name, value]) => [
       name,
       Object.hasOwn(sent, name) || !mayBeSecret(name, value) ? value : `\${${name}}`,
     ]),

@@ -1,18 +1,30 @@
-// What stands in the way of a stack, found before anything is sent.
+// Problems that a plan finds before anything is deployed.
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
-import { findExternals } from './makePlan.ts'
+import { findMissingExternals } from './makePlan.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import { findImages, findLateChecks, findMesh, findModes, findNames, findSharedNames } from './findOthers.ts'
+import {
+  findImageProblems,
+  findIgnoredStartIntervals,
+  findMeshProblems,
+  findModeChanges,
+  findLongNames,
+  findSharedNames,
+} from './planChecks.ts'
 import { findOlderObjects } from './makePlan.ts'
-import { findHeldPorts } from './findHeldPorts.ts'
-import { chosenPorts, findPorts, publishedPorts, type PublishedPort } from '../services/findPorts.ts'
-import { liveObject, type LiveNetwork, type LiveSwarm } from './liveStack.ts'
-import type { PortHolder } from './lookAtNodes.ts'
-import { planNetworks } from './networkItems.ts'
-import { planObjects } from './objectItems.ts'
-import { withPresentReplicas } from './presentReplicas.ts'
+import { findPortsInUse } from './findPortsInUse.ts'
+import {
+  getAssignedPorts,
+  findPortConflicts,
+  publishedPorts,
+  type PublishedPort,
+} from '../services/portConflicts.ts'
+import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './liveStack.ts'
+import type { PortHolder } from './inspectNodes.ts'
+import { planNetworks } from './planNetworks.ts'
+import { planObjects } from './planObjects.ts'
+import { withCurrentReplicas } from './autoscaledReplicas.ts'
 
 const port = (service: string, at: number, host = false): PublishedPort => ({
   service,
@@ -43,26 +55,31 @@ const requests: StackRequests = {
 }
 const swarm: LiveSwarm = { services: [], networks: [], secrets: [], configs: [] }
 
-it('a port of the routing mesh is warned of where a node is known to lack ip_vs, one in host mode is not', () => {
+it('warns about ingress ports, but not host ports, if a node lacks ip_vs', () => {
   const nodes = [sampleNode({ id: 'a', hostname: 'node1' }), sampleNode({ id: 'b', hostname: 'node2' })]
   const strains = [{ kind: 'noMesh', id: 'b', amount: 0, left: 0 }] as const
   const ports = [port('web', 80), port('log', 514, true)]
-  expect(findMesh(ports, { ...sampleState({ nodes }), strains })).toMatchObject([
+  expect(findMeshProblems(ports, { ...sampleState({ nodes }), pressures: strains })).toMatchObject([
     {
       severity: 'warning',
       item: 'web',
-      message: expect.stringContaining('Port 80/tcp of web will not answer on node2'),
+      message: expect.stringContaining('Port 80/tcp of web will not respond on node2'),
       hint: expect.stringMatching(/host mode.*modprobe ip_vs/),
     },
   ])
-  expect(findMesh(ports, sampleState({ nodes }))).toEqual([])
+  expect(findMeshProblems(ports, sampleState({ nodes }))).toEqual([])
 })
 
 describe('a rotated secret', () => {
   const plan = (now: string, after: string, secrets: LiveSwarm['secrets'] = []) => {
-    const field = (name: string, there: boolean) => {
+    const field = (name: string, existing: boolean) => {
       const use = 'pw, 0:0, 0444'
-      return { name: `secrets.${name}`, now: there ? use : null, after: there ? null : use, drift: true }
+      return {
+        name: `secrets.${name}`,
+        now: existing ? use : null,
+        after: existing ? null : use,
+        drift: true,
+      }
     }
     const fields = [field(after, false), field(now, true)]
     const change = { kind: 'service', verb: 'update', restarts: true, tasks: 1, fieldCount: 9 } as const
@@ -70,83 +87,87 @@ describe('a rotated secret', () => {
     return findOlderObjects(items, { secrets, configs: [] }, 'shop')
   }
 
-  it('is named where the files lead a service back to what it was before', () => {
+  it('causes a warning if the files revert a service to an older version', () => {
     expect(plan('shop_pw_v2', 'shop_pw')).toMatchObject([
       {
         severity: 'warning',
-        message: 'shop_web goes back from secret shop_pw_v2 to shop_pw, with what that holds.',
+        message: 'shop_web will revert from secret shop_pw_v2 to the older shop_pw.',
         hint: expect.stringContaining('set external: true and name: shop_pw_v2'),
       },
     ])
   })
 
-  it('is not to be called external where the stack made it: it goes when the stack is removed', () => {
+  it('is not suggested as external if it would be removed with the stack', () => {
     const Labels = { 'com.docker.stack.namespace': 'shop' }
-    const own = liveObject({ ID: 'v2', Version: { Index: 1 }, Spec: { Name: 'shop_pw_v2', Labels } })
-    expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set name: shop_pw_v2 at this secret')
+    const own = parseLiveObject({ ID: 'v2', Version: { Index: 1 }, Spec: { Name: 'shop_pw_v2', Labels } })
+    expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set name: shop_pw_v2 for this secret')
   })
 
-  it('is not where they lead it on, or to another secret', () => {
+  it('causes no warning if the files use a newer version or another secret', () => {
     expect([...plan('shop_pw', 'shop_pw_v2'), ...plan('shop_key_v2', 'shop_pw')]).toEqual([])
   })
 })
 
 describe('ports', () => {
-  it('are taken by other services, and twice within the file', () => {
-    expect(findPorts([port('a', 80)], [port('other', 80)])).toMatchObject([
+  it('conflict with other services and within the file', () => {
+    expect(findPortConflicts([port('a', 80)], [port('other', 80)])).toMatchObject([
       {
         severity: 'error',
         code: 'plan.portTaken',
         item: 'a',
-        message: 'Port 80/tcp of a is taken already by other.',
+        message: 'Port 80/tcp of a is already used by other.',
       },
     ])
-    expect(findPorts([port('a', 80), port('b', 80)], [])[0]?.message).toContain('a, in the same file')
+    expect(findPortConflicts([port('a', 80), port('b', 80)], [])[0]?.message).toContain('a, in the same file')
   })
 
-  it('of the routing mesh are in the way of those on the nodes, and those on the nodes of each other are not', () => {
-    expect(findPorts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
-    expect(findPorts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain('on its nodes')
-    expect(findPorts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
-    expect(findPorts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual([])
+  it('conflict between ingress and host mode, but not if both use host mode', () => {
+    expect(findPortConflicts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
+    expect(findPortConflicts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain(
+      'on its nodes',
+    )
+    expect(findPortConflicts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
+    expect(findPortConflicts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual(
+      [],
+    )
   })
 
-  it('are the same in whatever letters the protocol is written', () => {
+  it('ignore the case of the protocol', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 80, Protocol: 'TCP' }] } }
     expect(publishedPorts('a', spec)).toEqual([port('a', 80)])
   })
 
-  it('that the engine chose are taken once it has chosen', () => {
+  it('count as taken once Docker has assigned them', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80 }, { TargetPort: 443, PublishedPort: 443 }] } }
     expect(publishedPorts('a', spec)).toEqual([port('a', 443)])
-    expect(chosenPorts('a', spec)).toEqual([])
-    const given = [
+    expect(getAssignedPorts('a', spec)).toEqual([])
+    const assigned = [
       { TargetPort: 443, PublishedPort: 443 },
       { TargetPort: 80, PublishedPort: 30000, Protocol: 'tcp' },
     ]
-    expect(chosenPorts('a', spec, given)).toEqual([port('a', 30000)])
+    expect(getAssignedPorts('a', spec, assigned)).toEqual([port('a', 30000)])
   })
 
-  it('that a service names itself are not taken from it by one that the engine chose for the same port inside', () => {
+  it('do not conflict with an auto-assigned port for the same target', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80 }, { TargetPort: 80, PublishedPort: 8080 }] } }
-    const given = [
+    const assigned = [
       { TargetPort: 80, PublishedPort: 8080 },
       { TargetPort: 80, PublishedPort: 30000 },
     ]
-    expect(chosenPorts('a', spec, given)).toEqual([port('a', 30000)])
-    expect(findPorts(publishedPorts('a', spec), chosenPorts('a', spec, given))).toEqual([])
+    expect(getAssignedPorts('a', spec, assigned)).toEqual([port('a', 30000)])
+    expect(findPortConflicts(publishedPorts('a', spec), getAssignedPorts('a', spec, assigned))).toEqual([])
   })
 
-  it('that a service had are free again where the engine chooses anew: for another number of ports, or one of the nodes', () => {
-    const had = { TargetPort: 80, PublishedPort: 8080 }
-    const wanting = (...more: object[]) => ({ EndpointSpec: { Ports: [{ TargetPort: 80 }, ...more] } })
-    expect(chosenPorts('a', wanting(), [had])).toEqual([port('a', 8080)])
-    expect(chosenPorts('a', wanting({ TargetPort: 443, PublishedPort: 443 }), [had])).toEqual([])
-    expect(chosenPorts('a', wanting(), [{ ...had, PublishMode: 'host' }])).toEqual([])
+  it('are reassigned if the number of ports or the publish mode changes', () => {
+    const previous = { TargetPort: 80, PublishedPort: 8080 }
+    const specWith = (...more: object[]) => ({ EndpointSpec: { Ports: [{ TargetPort: 80 }, ...more] } })
+    expect(getAssignedPorts('a', specWith(), [previous])).toEqual([port('a', 8080)])
+    expect(getAssignedPorts('a', specWith({ TargetPort: 443, PublishedPort: 443 }), [previous])).toEqual([])
+    expect(getAssignedPorts('a', specWith(), [{ ...previous, PublishMode: 'host' }])).toEqual([])
   })
 })
 
-describe('ports that a container on a node has', () => {
+describe('ports in use by a container', () => {
   const nodes = ['node1', 'node2', 'node3'].map((hostname, index) =>
     sampleNode({ id: hostname, hostname, role: index === 0 ? 'manager' : 'worker' }),
   )
@@ -155,7 +176,7 @@ describe('ports that a container on a node has', () => {
     TaskTemplate: { Placement: { Constraints: ['node.role == worker'] } },
   })
   const found = (mode: string, holder: Partial<PortHolder> = {}, on = ['node1', 'node2', 'node3']) =>
-    findHeldPorts({
+    findPortsInUse({
       wanted: [{ name: 'shop_web', spec: publishing(mode) }],
       own: new Set(['shop_web', 'shop_old']),
       nodes,
@@ -164,22 +185,22 @@ describe('ports that a container on a node has', () => {
       ),
     }).map(({ message }) => message)
 
-  it('make tasks fail that want them of the node, on nodes that may run them', () => {
+  it('make host-mode tasks fail on eligible nodes', () => {
     expect(found('host')).toEqual([
-      'Port 80/tcp on node2 and node3 is taken by the container nginx: tasks of shop_web fail there.',
+      'Port 80/tcp on node2 and node3 is taken by the container nginx: tasks of shop_web will fail there.',
     ])
     expect(found('host', {}, ['node1'])).toEqual([])
   })
 
   it('are taken over by the routing mesh, on every node', () => {
     expect(found('ingress', {}, ['node1'])).toEqual([
-      'Port 80/tcp on node1 is taken by the container nginx: the routing mesh takes it over, and nginx is no longer reached by it.',
+      'Port 80/tcp on node1 is taken by the container nginx: the routing mesh will take it over, so nginx will be unreachable on that port.',
     ])
   })
 
-  it('keep tasks away where it is one of another service, and matter not where it is one of this stack', () => {
+  it('block scheduling only if the container belongs to another stack’s service', () => {
     expect(found('host', { service: 'blog_web' }, ['node2'])).toEqual([
-      'Port 80/tcp on node2 is taken by the service blog_web: no task of shop_web is placed there meanwhile.',
+      'Port 80/tcp on node2 is taken by the service blog_web: tasks of shop_web cannot be scheduled there.',
     ])
     expect(found('ingress', { service: 'blog_web' })).toEqual([])
     expect(found('host', { service: 'shop_old' })).toEqual([])
@@ -187,8 +208,8 @@ describe('ports that a container on a node has', () => {
   })
 })
 
-describe('what others must have made', () => {
-  it('is named where a service uses it and it is not there, or is of one machine only', () => {
+describe('external objects', () => {
+  it('are reported if they are used but missing or node-local', () => {
     const needs = {
       ...requests,
       externalNetworks: ['edge', 'local', 'gone', 'host'],
@@ -210,7 +231,7 @@ describe('what others must have made', () => {
       ...swarm,
       networks: [network('edge'), network('local', { scope: 'local', driver: 'bridge' })],
     }
-    expect(findExternals(needs, live).map(({ code, item }) => [code, item])).toEqual([
+    expect(findMissingExternals(needs, live).map(({ code, item }) => [code, item])).toEqual([
       ['plan.networkScope', 'local'],
       ['plan.networkMissing', 'gone'],
       ['plan.secretMissing', 'key'],
@@ -220,60 +241,60 @@ describe('what others must have made', () => {
 })
 
 describe('networks', () => {
-  const around = { manager: 'node1', nodes: [{ hostname: 'node1', address: '192.168.7.11' }] }
-  const wish = [
+  const cluster = { manager: 'node1', nodes: [{ hostname: 'node1', address: '192.168.7.11' }] }
+  const requested = [
     { name: 'shop_net', body: { Driver: 'overlay', Attachable: true, Options: { encrypted: '' } } },
   ]
 
-  it('that are there stay as they are, and that is said where the file says otherwise', () => {
+  it('are never updated, and cause a warning if the file differs', () => {
     const same = network('shop_net', {
       stack: 'shop',
       attachable: true,
       options: { encrypted: '', vxlan: '4097' },
     })
-    expect(planNetworks(wish, [same], 'shop', around)).toMatchObject({
+    expect(planNetworks(requested, [same], 'shop', cluster)).toMatchObject({
       findings: [],
       wanted: [],
       items: [{ verb: 'leave' }],
     })
-    const other = planNetworks(wish, [network('shop_net', { stack: 'shop' })], 'shop', around)
+    const other = planNetworks(requested, [network('shop_net', { stack: 'shop' })], 'shop', cluster)
     expect(other.findings).toMatchObject([{ severity: 'warning', code: 'plan.networkDiffers' }])
-    expect(other.findings[0]?.message).toContain('another attachable, options')
+    expect(other.findings[0]?.message).toContain('different settings (attachable, options)')
   })
 
-  it('of somebody else under the name are an error', () => {
-    const { findings } = planNetworks(wish, [network('shop_net', { stack: 'blog' })], 'shop', around)
+  it('are an error if another stack has the name', () => {
+    const { findings } = planNetworks(requested, [network('shop_net', { stack: 'blog' })], 'shop', cluster)
     expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken' }])
   })
 
   it.each([
-    ['10.0.9.0/24', 'error', 'It overlaps with 10.0.0.0/16 of the network blog_net.'],
-    ['10.9.0.1/24', 'error', 'begins at its first address'],
+    ['10.0.9.0/24', 'error', 'This subnet overlaps with 10.0.0.0/16 in the network blog_net.'],
+    ['10.9.0.1/24', 'error', 'Use the first address of the subnet'],
     ['192.168.0.0/16', 'warning', 'node1 has the address 192.168.7.11'],
     ['10.9.0.0/24', null, ''],
   ])('with the subnet %s: %s', (Subnet, severity, message) => {
     const body = { Driver: 'overlay', IPAM: { Config: [{ Subnet }] } }
     const live = [network('blog_net', { subnets: ['10.0.0.0/16'] })]
-    const { findings } = planNetworks([{ name: 'shop_net', body }], live, 'shop', around)
+    const { findings } = planNetworks([{ name: 'shop_net', body }], live, 'shop', cluster)
     expect(findings.map((each) => each.severity)).toEqual(severity === null ? [] : [severity])
     expect(findings[0]?.message ?? '').toContain(message)
   })
 
-  it('of one machine under the name, as docker compose leaves them, are an error where the engine minds', () => {
+  it('are an error if a local Compose network has the name and Docker checks for duplicates', () => {
     const left = [network('shop_net', { scope: 'local', driver: 'bridge' })]
-    const { findings } = planNetworks(wish, left, 'shop', around)
+    const { findings } = planNetworks(requested, left, 'shop', cluster)
     expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken', kind: 'network' }])
-    expect(findings[0]?.message).toContain('on node1 already that belongs to that one machine')
+    expect(findings[0]?.message).toContain('already exists on node1')
     expect(findings[0]?.hint).toContain('docker network rm shop_net')
-    const older = wish.map(({ name, body }) => ({ name, body: { ...body, CheckDuplicate: false } }))
-    expect(planNetworks(older, left, 'shop', around).findings).toEqual([])
+    const older = requested.map(({ name, body }) => ({ name, body: { ...body, CheckDuplicate: false } }))
+    expect(planNetworks(older, left, 'shop', cluster).findings).toEqual([])
   })
 })
 
 describe('secrets and configs', () => {
   const body = { Name: 'shop_x', Labels: { 'com.docker.stack.namespace': 'shop' }, Data: 'aGk=' }
-  const wish = [{ name: 'shop_x', body }]
-  const there = (data: string | null) => ({
+  const requested = [{ name: 'shop_x', body }]
+  const existing = (data: string | null) => ({
     id: 'x1',
     version: 3,
     name: 'shop_x',
@@ -285,10 +306,10 @@ describe('secrets and configs', () => {
 
   const facts = { given: () => true, isSame: () => null, keyOf: () => 'x' }
 
-  it('of another content under the same name are an error that a new name settles, where it can be read', () => {
-    const same = planObjects('config', wish, { ...swarm, configs: [there('aGk=')] }, facts)
+  it('need a new name if their content is known to have changed', () => {
+    const same = planObjects('config', requested, { ...swarm, configs: [existing('aGk=')] }, facts)
     expect(same).toMatchObject({ findings: [], wanted: [{ verb: 'leave' }] })
-    const other = planObjects('config', wish, { ...swarm, configs: [there('b3RoZXI=')] }, facts)
+    const other = planObjects('config', requested, { ...swarm, configs: [existing('b3RoZXI=')] }, facts)
     expect(other.findings).toMatchObject([
       {
         severity: 'error',
@@ -298,50 +319,50 @@ describe('secrets and configs', () => {
     ])
   })
 
-  describe('of a size that no engine takes', () => {
-    const holding = (bytes: number) => [
+  describe('with an invalid size', () => {
+    const ofSize = (bytes: number) => [
       { name: 'shop_x', body: { ...body, Data: Buffer.alloc(bytes, 'x').toString('base64') } },
     ]
     const name = 'shop_x'
     const empty = { Name: name, Labels: body.Labels }
 
-    it('are an error before anything is made', () => {
-      expect(planObjects('secret', holding(500 * 1024), swarm, facts).findings).toMatchObject([
+    it('are an error before anything is created', () => {
+      expect(planObjects('secret', ofSize(500 * 1024), swarm, facts).findings).toMatchObject([
         {
           severity: 'error',
           code: 'plan.objectSize',
-          message: 'The secret shop_x holds 500 KiB, and Swarm takes less than 500 KiB.',
+          message: 'The secret shop_x is 500 KiB. It must be smaller than 500 KiB.',
         },
       ])
-      expect(planObjects('config', holding(1000 * 1024), swarm, facts).findings).toHaveLength(1)
+      expect(planObjects('config', ofSize(1000 * 1024), swarm, facts).findings).toHaveLength(1)
       expect(planObjects('config', [{ name, body: empty }], swarm, facts).findings[0]?.message).toBe(
-        'The config shop_x is empty, and Swarm takes none that is.',
+        'The config shop_x is empty, which Swarm does not allow.',
       )
-      expect(planObjects('secret', holding(500 * 1024 - 1), swarm, facts).findings).toEqual([])
-      expect(planObjects('config', holding(1000 * 1024 - 1), swarm, facts).findings).toEqual([])
+      expect(planObjects('secret', ofSize(500 * 1024 - 1), swarm, facts).findings).toEqual([])
+      expect(planObjects('config', ofSize(1000 * 1024 - 1), swarm, facts).findings).toEqual([])
     })
 
-    it('are not sent off to a new name where they are there with another content', () => {
-      const live = { ...swarm, secrets: [there(null)], configs: [there('aGk=')] }
-      for (const [kind, wish] of [
-        ['secret', holding(600 * 1024)],
+    it('are not offered a new name if they exist with other content', () => {
+      const live = { ...swarm, secrets: [existing(null)], configs: [existing('aGk=')] }
+      for (const [kind, requested] of [
+        ['secret', ofSize(600 * 1024)],
         ['config', [{ name, body: empty }]],
       ] as const) {
-        const { findings } = planObjects(kind, wish, live, facts)
+        const { findings } = planObjects(kind, requested, live, facts)
         expect(findings.map(({ code, newName }) => [code, newName])).toEqual([['plan.objectSize', undefined]])
       }
     })
 
-    it('are none where a driver has the value, nor where the live one stays', () => {
-      const driven = [{ name, body: { ...empty, Driver: { Name: 'vault' } } }]
-      expect(planObjects('secret', driven, swarm, facts).findings).toEqual([])
-      const live = { ...swarm, secrets: [there(null)] }
+    it('are accepted if a driver provides the value or the live value is kept', () => {
+      const withDriver = [{ name, body: { ...empty, Driver: { Name: 'vault' } } }]
+      expect(planObjects('secret', withDriver, swarm, facts).findings).toEqual([])
+      const live = { ...swarm, secrets: [existing(null)] }
       expect(planObjects('secret', [{ name, body: empty }], live, facts).findings).toEqual([])
     })
   })
 
-  it('that cannot be read are checked by the engine on deploying, which is said', () => {
-    const plan = planObjects('secret', wish, { ...swarm, secrets: [there(null)] }, facts)
+  it('get a note if only Docker can compare their value', () => {
+    const plan = planObjects('secret', requested, { ...swarm, secrets: [existing(null)] }, facts)
     expect(plan).toMatchObject({
       findings: [{ severity: 'note', code: 'plan.secretUnread' }],
       items: [{ verb: 'leave' }],
@@ -349,26 +370,28 @@ describe('secrets and configs', () => {
     })
   })
 
-  it('whose value was not kept stay as they are live, and are missed where they are gone', () => {
-    const live = { ...swarm, secrets: [there(null)] }
+  it('keep the live value if none was stored, and are an error if they no longer exist', () => {
+    const live = { ...swarm, secrets: [existing(null)] }
     const gone = { ...facts, given: () => false }
-    expect(planObjects('secret', wish, live, gone)).toMatchObject({
+    expect(planObjects('secret', requested, live, gone)).toMatchObject({
       findings: [],
       wanted: [{ verb: 'leave' }],
     })
-    expect(planObjects('secret', wish, swarm, gone).findings).toMatchObject([{ code: 'plan.secretGone' }])
+    expect(planObjects('secret', requested, swarm, gone).findings).toMatchObject([
+      { code: 'plan.secretGone' },
+    ])
   })
 })
 
 describe('names and modes', () => {
-  it('longer than the engine takes are an error', () => {
+  it('a name over Docker’s length limit is an error', () => {
     const name = `shop_${'x'.repeat(59)}`
-    const found = findNames({ ...requests, services: [{ key: 'x', name, spec: {} }] })
+    const found = findLongNames({ ...requests, services: [{ key: 'x', name, spec: {} }] })
     expect(found).toMatchObject([{ severity: 'error', code: 'plan.nameTooLong', item: name }])
-    expect(findNames({ ...requests, configs: [{ name, body: {} }] })).toEqual([])
+    expect(findLongNames({ ...requests, configs: [{ name, body: {} }] })).toEqual([])
   })
 
-  it('a mode that cannot change is an error', () => {
+  it('changing the mode is an error', () => {
     const live = {
       id: 's',
       version: 1,
@@ -376,7 +399,7 @@ describe('names and modes', () => {
       stack: 'shop',
       labels: {},
       spec: { Mode: { Global: {} } },
-      standing: { runs: null, running: 1, desired: 1, paused: false },
+      status: { runs: null, running: 1, desired: 1, paused: false },
     }
     const wanted = {
       key: 'a',
@@ -386,12 +409,12 @@ describe('names and modes', () => {
       changes: true,
       image: 'x',
     }
-    expect(findModes([wanted])).toMatchObject([{ code: 'plan.modeChanged' }])
-    expect(findModes([{ ...wanted, live: { ...live, spec: wanted.spec } }])).toEqual([])
+    expect(findModeChanges([wanted])).toMatchObject([{ code: 'plan.modeChanged' }])
+    expect(findModeChanges([{ ...wanted, live: { ...live, spec: wanted.spec } }])).toEqual([])
   })
 })
 
-describe('a service of the files', () => {
+describe('a planned service', () => {
   const wanted = (name: string, template: object) => ({
     key: name,
     name: `green_${name}`,
@@ -401,7 +424,7 @@ describe('a service of the files', () => {
     image: 'web:9',
   })
 
-  it('whose name in a network another stack has, too, is told its own', () => {
+  it('gets a warning if it shares a network alias with another stack', () => {
     const template = (target: string) => ({ Networks: [{ Target: target, Aliases: ['db'] }] })
     const blue = {
       id: 'b',
@@ -410,13 +433,14 @@ describe('a service of the files', () => {
       stack: 'blue',
       labels: {},
       spec: { TaskTemplate: template('id-common') },
-      standing: { runs: null, running: 1, desired: 1, paused: false },
+      status: { runs: null, running: 1, desired: 1, paused: false },
     }
     const live = { services: [blue], networks: [network('common')] }
     expect(findSharedNames([wanted('db', template('common'))], 'green', live)).toMatchObject([
       {
         item: 'green_db',
-        message: 'In the network common, db also stands for blue_db: requests reach either.',
+        message:
+          'On the network common, db also resolves to blue_db, so requests may reach the wrong service.',
         hint: expect.stringContaining('Use green_db'),
       },
     ])
@@ -425,7 +449,7 @@ describe('a service of the files', () => {
 
   it('with an image that does not exist cannot start', () => {
     const missing = { image: 'web:9', platforms: null, warning: '', missing: 'docker.io has no image web:9' }
-    expect(findImages([wanted('web', {})], new Map([['web:9', missing]]))).toMatchObject([
+    expect(findImageProblems([wanted('web', {})], new Map([['web:9', missing]]))).toMatchObject([
       {
         code: 'plan.imageMissing',
         message: 'The tasks of green_web cannot start: docker.io has no image web:9.',
@@ -433,22 +457,22 @@ describe('a service of the files', () => {
     ])
   })
 
-  it('is told of a first health check that an old engine makes late', () => {
+  it('gets a warning if an old Docker version delays its first health check', () => {
     const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
     const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
     const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
-    expect(findLateChecks([service], [old ?? expect.fail()])[0]?.message).toMatch(
+    expect(findIgnoredStartIntervals([service], [old ?? expect.fail()])[0]?.message).toMatch(
       /runs Docker 20\.10\.24, .* for the first time after 5m/,
     )
-    expect(findLateChecks([service], [current ?? expect.fail()])).toEqual([])
+    expect(findIgnoredStartIntervals([service], [current ?? expect.fail()])).toEqual([])
   })
 })
 
-it('a service that a rule scales by load keeps its replicas', () => {
+it('an autoscaled service keeps its replica count', () => {
   const spec = (Replicas: number) => ({ Name: 'shop_web', Mode: { Replicated: { Replicas } } })
   const asked = { ...requests, services: [{ key: 'web', name: 'shop_web', spec: spec(2) }] }
   const live = [{ id: 'w', name: 'shop_web', spec: spec(5) }]
-  const planned = (scaled: string) => withPresentReplicas(asked, live, new Set([scaled]))
+  const planned = (scaled: string) => withCurrentReplicas(asked, live, new Set([scaled]))
   expect(planned('shop_web').requests.services).toMatchObject([{ spec: spec(5) }])
   expect(planned('shop_web').findings).toMatchObject([{ message: expect.stringContaining('keeps its 5') }])
   expect(planned('other')).toEqual({ requests: asked, findings: [] })

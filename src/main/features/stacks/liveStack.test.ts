@@ -1,7 +1,7 @@
-// Services on `host`: the swarm has a network of that name under an id that GET /networks never lists.
+// The swarm has its own `host` network, with an ID that GET /networks never lists.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { canonical } from '../services/canonical.ts'
+import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'
 import { networkNames, readLiveSwarm } from './liveStack.ts'
 
 const { signal } = new AbortController()
@@ -15,7 +15,7 @@ const service = (name: string, target: string) => ({
   Spec: { Name: name, ...spec(target) },
 })
 
-/** @param networks what GET /networks/{id} knows besides those listed */
+/** @param networks responses to GET /networks/{id} for unlisted networks */
 async function read(networks: Readonly<Record<string, unknown>>) {
   fake = await fakeEngine(({ path }) => {
     const lists: Readonly<Record<string, unknown>> = {
@@ -31,12 +31,12 @@ async function read(networks: Readonly<Record<string, unknown>>) {
     return body === undefined ? undefined : { body }
   })
   const live = await readLiveSwarm(fake.engine, signal)
-  const looked = fake.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
-  return { live, looked }
+  const inspected = fake.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
+  return { live, looked: inspected }
 }
 
-it('are on what the file calls host, which is asked for once', async () => {
-  const { live, looked } = await read({
+it('resolves the swarm’s host network with a single request', async () => {
+  const { live, looked: inspected } = await read({
     '/networks/swarm-host': {
       Id: 'swarm-host',
       Name: 'host',
@@ -49,11 +49,11 @@ it('are on what the file calls host, which is asked for once', async () => {
   })
   const names = networkNames(live.networks)
   const [one] = live.services
-  expect(canonical(one?.spec ?? {}, names)).toMatchObject(canonical(spec('host'), names))
-  expect(looked).toEqual(['/networks/swarm-host'])
+  expect(canonicalizeSpec(one?.spec ?? {}, names)).toMatchObject(canonicalizeSpec(spec('host'), names))
+  expect(inspected).toEqual(['/networks/swarm-host'])
 })
 
-it('are read all the same where the engine does not tell its name', async () => {
+it('still reads services if their network cannot be inspected', async () => {
   const { live } = await read({})
   expect([live.services.length, live.networks.length]).toEqual([3, 2])
 })

@@ -1,4 +1,4 @@
-// A stack from Git: what was changed of its files here holds for the next commits, also a config's new name.
+// Edits made in Swarmdeck to a Git stack's files carry over to later commits.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,31 +6,31 @@ import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { HeldPlans } from './heldPlans.ts'
+import { PendingPlans } from './pendingPlans.ts'
 import { revisionTable } from './revisionTable.ts'
-import { keptMarks, keptVariables } from './stackTools.ts'
+import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 import { openDatabase } from '../../core/store/database.ts'
-import { newestSource } from './planNewest.ts'
+import { readNewestSource } from './planNewest.ts'
 
-const closing: Array<() => unknown> = []
+const cleanups: Array<() => unknown> = []
 afterEach(async () => {
-  for (const close of closing.splice(0).toReversed()) await close()
+  for (const close of cleanups.splice(0).toReversed()) await close()
 })
 const folder = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'swarmdeck-git-stack-'))
-  closing.push(() => rmSync(path, { recursive: true, force: true }))
+  cleanups.push(() => rmSync(path, { recursive: true, force: true }))
   return path
 }
 
 const file = (image: string, page: string): string =>
   `services:\n  web:\n    image: ${image}\n    configs: [page]\n\n\nconfigs:\n  page:\n${page}    file: ./page.txt\n`
 
-it('a config keeps the name that it was given here, until it holds something else', async () => {
+it('a renamed config keeps its name until its content changes', async () => {
   const repository = folder()
   const commit = (files: Readonly<Record<string, string>>): string => {
     for (const [path, text] of Object.entries(files)) writeFileSync(join(repository, path), text)
-    const git = (...words: string[]): string =>
-      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', repository, ...words], {
+    const git = (...args: string[]): string =>
+      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', repository, ...args], {
         encoding: 'utf8',
       }).trim()
     git('init', '-q')
@@ -42,9 +42,9 @@ it('a config keeps the name that it was given here, until it holds something els
 
   const config = { ID: 'c2', Version: { Index: 1 }, Spec: { Name: 'shop_page_v2', Data: btoa('two') } }
   const fake = await fakeEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
-  closing.push(() => fake.close())
+  cleanups.push(() => fake.close())
   const revisions = revisionTable(openDatabase(folder()))
-  const secrets = { keep: async () => {}, one: () => null, forgetAll: () => {} }
+  const secrets = { save: async () => {}, get: () => null, forgetAll: () => {} }
   const named = file('web:1', '    name: shop_page_v2\n')
   revisions.add('', {
     stack: 'shop',
@@ -71,16 +71,16 @@ it('a config keeps the name that it was given here, until it holds something els
       removed: 0,
     },
   })
-  const around = {
+  const context = {
     engine: fake.engine,
     state: emptyClusterState({ state: 'idle' }),
     logins: async () => null,
     stacks: {
-      plans: new HeldPlans(),
+      plans: new PendingPlans(),
       revisions,
-      variables: keptVariables(secrets),
-      marks: keptMarks(secrets),
-      images: { of: () => [] },
+      variables: createVariableStore(secrets),
+      marks: createFingerprintStore(secrets),
+      images: { list: () => [] },
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
       lastLocation: () => null,
       scaledByLoad: () => new Set<string>(),
@@ -89,7 +89,7 @@ it('a config keeps the name that it was given here, until it holds something els
   }
   const newest = async () => {
     const { signal } = new AbortController()
-    const source = await newestSource(around, { connectionId: 'c', stack: 'shop' }, signal)
+    const source = await readNewestSource(context, { connectionId: 'c', stack: 'shop' }, signal)
     return [source.files.map(({ text }) => text), source.git?.commit]
   }
 

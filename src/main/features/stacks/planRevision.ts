@@ -1,61 +1,61 @@
-// Plans what an earlier revision deployed against what is live: the same whole plan that files have.
+// Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../shared/model/stack.ts'
-import { withEarlierVariables } from './earlierVariables.ts'
-import type { HeldPlan } from './heldPlans.ts'
-import { planSource, type PlanSurroundings } from './planSource.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import { withInheritedVariables } from './inheritedVariables.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+import { planSource, type PlanContext } from './planSource.ts'
+import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from './stackTools.ts'
 
-export interface RevisionWish {
+export interface PlanRevisionOptions {
   readonly connectionId: string
   readonly stack: string
-  /** By its id. */
+  /** The revision's ID. */
   readonly revision: string
-  /** Where left out, what later revisions added goes, unless others have put services into the stack as well. */
+  /** By default, removes services that later revisions added, unless that would remove other services too. */
   readonly prune?: boolean | undefined
-  /** As that deploy did where left out. */
+  /** Defaults to the setting of that revision's deploy. */
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
 }
 
 /** Errors: `stack.revisionNotFound`. */
-export function keptRevision(
+export function getRevision(
   { revisions }: Pick<StackTools, 'revisions'>,
   id: string,
   stack: string,
-): KeptRevision {
+): StoredRevision {
   const kept = revisions.get(id)
   if (kept !== null && kept.revision.stack === stack) return kept
   throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
 }
 
-/** Its files with the variables that were given then, null where those are no longer known. Secrets are named, not there. */
-export function sourceThen(
-  { document, revision }: KeptRevision,
+/** Returns the files and variables, or null if the variables are lost. Secret files are listed but not included. */
+export function getRevisionSource(
+  { document, revision }: StoredRevision,
   { variables }: Pick<StackTools, 'variables'>,
 ): StackSource | null {
-  const env = variables.kept(revision.id, document.variables)
+  const env = variables.get(revision.id, document.variables)
   return env === null ? null : { ...document.source, env: { ...env }, kept: document.secretFiles }
 }
 
 /**
- * Secrets whose values were not kept stay as they are live.
- * Errors: `stack.revisionNotFound`, those of planning.
+ * Secrets keep their live values, because revisions do not store them.
+ * Errors: `stack.revisionNotFound`, or any planning error.
  */
 export async function planRevision(
-  around: PlanSurroundings,
-  { connectionId, stack, revision: id, prune, resolveImage }: RevisionWish,
+  context: PlanContext,
+  { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
   signal: AbortSignal,
-): Promise<{ readonly kept: KeptRevision; readonly held: HeldPlan }> {
-  const kept = keptRevision(around.stacks, id, stack)
+): Promise<{ readonly kept: StoredRevision; readonly held: PendingPlan }> {
+  const kept = getRevision(context.stacks, id, stack)
   const { document, revision } = kept
-  const { source, lost } = withEarlierVariables(
+  const { source, lost } = withInheritedVariables(
     { ...document.source, kept: document.secretFiles, variablesOf: revision.id },
-    around.stacks,
+    context.stacks,
   )
-  const planned = (prunes: boolean): Promise<HeldPlan> =>
+  const createPlan = (prunes: boolean): Promise<PendingPlan> =>
     planSource(
-      around,
+      context,
       {
         connectionId,
         stack,
@@ -63,21 +63,21 @@ export async function planRevision(
         lost,
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
-        goesBackTo: kept,
+        rollbackTarget: kept,
       },
       signal,
     )
-  const held = await planned(prune ?? true)
-  const added = addedSince(kept, around.stacks.revisions.list(around.state.info?.swarmId ?? '', stack))
+  const held = await createPlan(prune ?? true)
+  const added = addedSince(kept, context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack))
   if (prune !== undefined || held.removed.every(({ name }) => added.has(name))) return { kept, held }
-  // Something would go that was there then, or that others put here: that is for the user to choose.
-  around.stacks.plans.drop(held.plan.id)
-  return { kept, held: await planned(false) }
+  // Pruning would remove a service that no later revision added, so leave that choice to the user.
+  context.stacks.plans.drop(held.plan.id)
+  return { kept, held: await createPlan(false) }
 }
 
-/** Names of the services that later revisions brought. What stood beside the files of this one already is none of them. */
-function addedSince({ document, revision }: KeptRevision, history: readonly KeptRevision[]): Set<string> {
-  const stood = new Set([
+/** Excludes services that already existed when this revision was deployed, even if its files omitted them. */
+function addedSince({ document, revision }: StoredRevision, history: readonly StoredRevision[]): Set<string> {
+  const existing = new Set([
     ...Object.keys(document.digests),
     ...(document.plan?.items ?? []).flatMap(({ kind, name, verb }) =>
       kind === 'service' && verb !== 'remove' ? [name] : [],
@@ -85,6 +85,6 @@ function addedSince({ document, revision }: KeptRevision, history: readonly Kept
   ])
   const later = history.filter((each) => each.revision.number > revision.number)
   return new Set(
-    later.flatMap((each) => Object.keys(each.document.digests)).filter((name) => !stood.has(name)),
+    later.flatMap((each) => Object.keys(each.document.digests)).filter((name) => !existing.has(name)),
   )
 }

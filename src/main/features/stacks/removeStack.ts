@@ -1,26 +1,32 @@
-// Removes a stack: services, what they used, networks once the tasks are gone, then the volumes that were chosen. What others
-// use stays, and is named at the end.
+// Removes a stack: services, then secrets and configs, networks once the tasks have stopped, and finally the
+// selected volumes. Objects that are still in use are skipped and reported at the end.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readLiveSwarm } from './liveStack.ts'
-import { stackRemoval, type StackRemoval } from './removal.ts'
-import { awaitingTasks, removingAll, removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { planStackRemoval, type StackRemoval } from './removal.ts'
+import {
+  waitForTasksStep,
+  removeObjectsStep,
+  removeNetworksStep,
+  removeVolumesStep,
+  type RemovalReport,
+} from './removeSteps.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { takeSteps, type Step } from '../../core/actions/steps.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
-/** What carries the stack's label now. Errors: `engine.notFound` where nothing does. */
+/** Errors: `engine.notFound` if no object has the stack's label. */
 export async function readRemoval(
   engine: Engine,
   { stack, volumes }: RemoveStackAction,
   signal: AbortSignal,
 ): Promise<StackRemoval> {
   const chosen = volumes.map(({ name }) => name)
-  const removal = stackRemoval(await readLiveSwarm(engine, signal), stack, chosen)
+  const removal = planStackRemoval(await readLiveSwarm(engine, signal), stack, chosen)
   const { services, secrets, configs, networks } = removal
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     throw new AppError('engine.notFound', `There is no stack ${stack}.`)
@@ -28,44 +34,44 @@ export async function readRemoval(
   return removal
 }
 
-/** Errors: `engine.notFound`; at the end `engine.conflict` where others use a part of it, which stays. */
+/** Errors: `engine.notFound`. The operation fails with `engine.conflict` if an object is still in use. */
 export async function removeStack(
   engine: Engine,
   action: RemoveStackAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { stack } = action
   const removal = await readRemoval(engine, action, signal)
-  const { services, secrets, configs, networks, heldBack } = removal
-  const { nodes } = await tools.picture(signal)
+  const { services, secrets, configs, networks, usedByOthers } = removal
+  const { nodes } = await tools.clusterState(signal)
   const volumes = action.volumes.map(({ node, name }) => ({
     node,
     hostname: nodes.get(node)?.hostname ?? node,
     name,
   }))
-  const gone: Gone = { said: [], stays: [] }
+  const report: RemovalReport = { removed: [], inUse: [] }
   const steps: Step[] = [
-    ...(services.length === 0 ? [] : [removingAll('service', services, heldBack, gone)]),
-    ...(secrets.length === 0 ? [] : [removingAll('secret', secrets, heldBack, gone)]),
-    ...(configs.length === 0 ? [] : [removingAll('config', configs, heldBack, gone)]),
-    ...(services.length === 0 ? [] : [awaitingTasks(stack, services)]),
-    ...(networks.length === 0 ? [] : [removingNetworks(networks, heldBack, gone)]),
-    ...(volumes.length === 0 ? [] : [removingVolumes(volumes, tools, gone)]),
+    ...(services.length === 0 ? [] : [removeObjectsStep('service', services, usedByOthers, report)]),
+    ...(secrets.length === 0 ? [] : [removeObjectsStep('secret', secrets, usedByOthers, report)]),
+    ...(configs.length === 0 ? [] : [removeObjectsStep('config', configs, usedByOthers, report)]),
+    ...(services.length === 0 ? [] : [waitForTasksStep(stack, services)]),
+    ...(networks.length === 0 ? [] : [removeNetworksStep(networks, usedByOthers, report)]),
+    ...(volumes.length === 0 ? [] : [removeVolumesStep(volumes, tools, report)]),
   ]
-  const closing = {
-    done: () => `${stack} is removed`,
-    standing: () =>
+  const summary = {
+    done: () => `${stack} was removed`,
+    describeState: () =>
       [
-        gone.said.length === 0
+        report.removed.length === 0
           ? 'Nothing was removed'
-          : `Removed: ${listed(gone.said, 12)}; the rest is still there`,
-        ...(gone.stays.length === 0 ? [] : [`In use: ${gone.stays.join('; ')}`]),
+          : `Removed: ${formatList(report.removed, 12)}; the rest is still there`,
+        ...(report.inUse.length === 0 ? [] : [`In use: ${report.inUse.join('; ')}`]),
       ].join('. '),
   }
   return {
     target: { kind: 'stack', id: null, name: stack },
-    follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summary, each, stop) },
     warnings: [],
     undo: null,
     action,

@@ -1,4 +1,3 @@
-// What removing a stack would do: what goes, what stays, and who uses it from outside.
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { isInSwarmRegistry, registryStack } from '../../../shared/apps/swarmRegistry.ts'
@@ -6,54 +5,54 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { publishedPorts } from '../services/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { readRemoval } from './removeStack.ts'
 
 /** Errors: `engine.notFound`. */
 export async function removeStackPreview(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
+  getState: () => Promise<ClusterState>,
   action: ActionOf<'stack.remove'>,
   _tools: ActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { stack } = action
-  const [removal, state] = await Promise.all([readRemoval(engine, action, signal), picture()])
-  const { services, heldBack } = removal
-  const stays = new Set(heldBack.map(({ id }) => id))
-  const goes = ({ id }: { readonly id: string }): boolean => !stays.has(id)
-  const [secrets, configs] = [removal.secrets.filter(goes), removal.configs.filter(goes)]
-  const networks = removal.networks.filter(goes)
+  const [removal, state] = await Promise.all([readRemoval(engine, action, signal), getState()])
+  const { services, usedByOthers } = removal
+  const keptIds = new Set(usedByOthers.map(({ id }) => id))
+  const isRemoved = ({ id }: { readonly id: string }): boolean => !keptIds.has(id)
+  const [secrets, configs] = [removal.secrets.filter(isRemoved), removal.configs.filter(isRemoved)]
+  const networks = removal.networks.filter(isRemoved)
   const ids = new Set(services.map(({ id }) => id))
   const tasks = [...state.tasks.values()].filter(
     ({ serviceId, phase }) => ids.has(serviceId) && phase === 'running',
   )
   const ports = services.flatMap(({ name, spec }) => publishedPorts(name, spec)).map(({ port }) => port)
   const names = (of: ReadonlyArray<{ readonly name: string }>): string =>
-    listed(
+    formatList(
       of.map(({ name }) => name),
       8,
     )
-  const pulling =
+  const registryUsers =
     stack === registryStack
       ? [...state.services.values()].filter(({ image }) => isInSwarmRegistry(image))
       : []
-  const going = action.volumes.filter(({ name }) => !stays.has(name))
+  const removedVolumes = action.volumes.filter(({ name }) => !keptIds.has(name))
   const others = [
-    ...(secrets.length === 0 ? [] : [counted(secrets.length, 'secret')]),
-    ...(configs.length === 0 ? [] : [counted(configs.length, 'config')]),
-    ...(networks.length === 0 ? [] : [counted(networks.length, 'network')]),
+    ...(secrets.length === 0 ? [] : [pluralize(secrets.length, 'secret')]),
+    ...(configs.length === 0 ? [] : [pluralize(configs.length, 'config')]),
+    ...(networks.length === 0 ? [] : [pluralize(networks.length, 'network')]),
   ]
   return {
     title: `Remove ${stack}?`,
-    intro: 'Its services stop and go, and what was made for them after that.',
+    intro: 'Stops and removes the stack’s services, then its secrets, configs and networks.',
     consequences: [
       ...(services.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${counted(services.length, 'service')} with ${counted(tasks.length, 'running task')} ${services.length === 1 ? 'goes' : 'go'}.`,
+              `${pluralize(services.length, 'service')} with ${pluralize(tasks.length, 'running task')} ${services.length === 1 ? 'is' : 'are'} removed.`,
               names(services),
             ),
           ]),
@@ -62,7 +61,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${ports.length === 1 ? 'Port' : 'Ports'} ${listed(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
               '',
             ),
           ]),
@@ -71,7 +70,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${listed(others)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
+              `${formatList(others)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
               names([...secrets, ...configs, ...networks]),
             ),
           ]),
@@ -81,43 +80,45 @@ export async function removeStackPreview(
             consequence(
               'bad',
               `The ${secrets.length === 1 ? 'value of 1 secret is' : `values of ${secrets.length} secrets are`} lost.`,
-              'No engine gives a secret back: have their files at hand to deploy the stack again.',
+              'Docker never reveals secret values. You will need their files to deploy the stack again.',
             ),
           ]),
-      ...(going.length === 0
+      ...(removedVolumes.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${counted(going.length, 'volume')} ${going.length === 1 ? 'is' : 'are'} removed with the data.`,
-              listed(
-                going.map(({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`),
+              `${pluralize(removedVolumes.length, 'volume')} ${removedVolumes.length === 1 ? 'is' : 'are'} removed, including all data.`,
+              formatList(
+                removedVolumes.map(
+                  ({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`,
+                ),
                 8,
               ),
             ),
           ]),
-      ...(pulling.length === 0
+      ...(registryUsers.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${names(pulling)} cannot start on a node that does not have the image yet.`,
-              'Running tasks go on. Deploy these apps again to copy their images to the nodes.',
+              `${names(registryUsers)} cannot start on a node that does not have the image yet.`,
+              'Running tasks are not affected. Deploy these apps again to copy their images to the nodes.',
             ),
           ]),
-      ...heldBack.map(({ what, users }) =>
+      ...usedByOthers.map(({ what, users }) =>
         consequence(
           'warn',
-          `${what.charAt(0).toUpperCase()}${what.slice(1)} stays: ${listed(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
-          'All else goes; the removal ends with saying what stayed.',
+          `${what.charAt(0).toUpperCase()}${what.slice(1)} is kept because ${formatList(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
+          'Everything else is removed. The result lists anything that was kept.',
         ),
       ),
-      // Without a count: which volumes there are, only their nodes know.
+      // There is no count, because only the nodes know which volumes exist.
       consequence(
         'ok',
-        `${action.volumes.length === 0 ? 'Volumes' : 'All other volumes'} stay on the nodes, with the data.`,
+        `${action.volumes.length === 0 ? 'Volumes' : 'All other volumes'} and their data stay on the nodes.`,
       ),
-      consequence('ok', 'Images and external networks, secrets and configs stay.'),
+      consequence('ok', 'Images and external networks, secrets and configs are kept.'),
     ],
     commands: commandLine(action),
     confirm: `Remove ${stack}`,
@@ -125,7 +126,7 @@ export async function removeStackPreview(
     typedName: stack,
     note:
       secrets.length === 0
-        ? 'Cannot be undone. Its revisions are kept: going back to one deploys it again, without the data that went.'
-        : 'Cannot be undone. Its revisions are kept, but not what secrets hold: to deploy one again, edit its files and add those of the secrets.',
+        ? 'Cannot be undone. Revisions are kept, so you can redeploy the stack by rolling back, but deleted data is not restored.'
+        : 'Cannot be undone. Revisions are kept, but secret values are not. To redeploy a revision, edit it and add the secret files.',
   }
 }

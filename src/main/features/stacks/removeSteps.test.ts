@@ -1,13 +1,12 @@
-// The volumes of a stack that is removed, each on its own node.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
+import { runSteps } from '../../core/actions/steps.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
+import { removeNetworksStep, removeVolumesStep, type RemovalReport } from './removeSteps.ts'
 
-/** Of another stack, and scaled to none: no container of it holds the volume. */
+/** A service of another stack, scaled to zero, so no container holds its volume. */
 const wiki = {
   ID: 'w',
   Spec: {
@@ -16,9 +15,9 @@ const wiki = {
     TaskTemplate: { ContainerSpec: { Mounts: [{ Type: 'volume', Source: 'uploads', Target: '/data' }] } },
   },
 }
-let stand: FakeEngine
+let fake: FakeEngine
 beforeEach(async () => {
-  stand = await fakeEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     if (path === '/services') return { body: [wiki] }
     if (path === '/volumes/gone') return undefined
     return path === '/volumes/stuck'
@@ -26,53 +25,54 @@ beforeEach(async () => {
       : { status: 204, body: null }
   })
 })
-afterEach(() => stand.close())
+afterEach(() => fake.close())
 
 const host = {
   address: 'root@node',
   shell: () => Promise.reject(new Error('no shell here')),
-  engine: async () => stand.engine,
+  engine: async () => fake.engine,
   close: async () => {},
 }
 
-/** @param volumes their names, each with the node it is on */
+/** @param volumes pairs of volume name and node */
 async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
-  const gone: Gone = { said: [], stays: [] }
-  const step = removingVolumes(
+  const report: RemovalReport = { removed: [], inUse: [] }
+  const step = removeVolumesStep(
     volumes.map(([name, node]) => ({ name, node, hostname: node })),
     {
       nodeHost: async (node) => {
-        if (node === 'node3') throw new AppError('nodeLink.none', 'No way to node3 is known.')
+        if (node === 'node3') throw new AppError('nodeLink.none', 'There is no route to node3.')
         return host
       },
     },
-    gone,
+    report,
   )
-  const closing = { done: () => 'shop is removed', standing: () => `Removed: ${gone.said.join(', ')}` }
-  const tools = { engine: async () => stand.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const seen: StepSighting[] = []
+  const summary = { done: () => 'Removed shop', describeState: () => `Removed: ${report.removed.join(', ')}` }
+  const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  const updates: StepStatus[] = []
   let error: unknown = null
   try {
-    for await (const each of takeSteps([step], closing, tools, new AbortController().signal)) seen.push(each)
+    for await (const each of runSteps([step], summary, tools, new AbortController().signal))
+      updates.push(each)
   } catch (thrown) {
     error = thrown
   }
-  return { error, last: seen.at(-1), log: seen.flatMap((each) => each.log) }
+  return { error, last: updates.at(-1), log: updates.flatMap((each) => each.log) }
 }
 
-it('a volume that cannot be removed keeps no other one, and the error says which went', async () => {
+it('continues after a volume fails, and reports the removed volumes', async () => {
   const { error, log } = await remove([
     ['away', 'node3'],
     ['stuck', 'node1'],
     ['data', 'node1'],
     ['data', 'node2'],
   ])
-  expect(String(error)).toMatch(/No way to node3 is known\. .*resource busy\. Removed 2 of 4 volumes\./)
+  expect(String(error)).toMatch(/There is no route to node3\. .*resource busy\. Removed 2 of 4 volumes\./)
   expect(String(error)).toContain('Removed: volume data on node1, volume data on node2')
   expect(log.join('\n')).toMatch(/Remove volume stuck on node1 failed: .*device or resource busy/)
 })
 
-it('volumes that are gone already are as good as removed', async () => {
+it('counts missing volumes as removed', async () => {
   const { error, last } = await remove([
     ['gone', 'node1'],
     ['data', 'node2'],
@@ -84,34 +84,34 @@ it('volumes that are gone already are as good as removed', async () => {
   })
 })
 
-it('a volume that a service of another stack mounts stays, even while nothing of that runs', async () => {
+it('keeps a volume that another stack mounts, even without running tasks', async () => {
   const { error, last } = await remove([
     ['uploads', 'node1'],
     ['data', 'node1'],
   ])
   expect(error).toMatchObject({ code: 'volume.inUse' })
-  expect(String(error)).toContain('uploads stays: wiki_app mounts it. Removed 1 of 2 volumes.')
+  expect(String(error)).toContain('uploads cannot be removed: wiki_app mounts it. Removed 1 of 2 volumes.')
   expect(last?.steps).toMatchObject([{ state: 'failed' }])
-  const removed = stand.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
+  const removed = fake.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
   expect(removed).toEqual(['/volumes/data'])
 })
 
-it('one that cannot be removed is named by the step', async () => {
+it('names a single volume in the step title', async () => {
   const { last } = await remove([['stuck', 'node1']])
   expect(last?.steps).toMatchObject([{ title: 'Remove volume stuck on node1', state: 'failed' }])
 })
 
-it('a network has gone once the connected engine has let go of it, too: only then may its name be used again', async () => {
+it('waits until the connected engine releases a network, so that its name can be reused', async () => {
   const left = [[{ Id: 'n1' }], [{ Id: 'n1' }], []]
   const engine = await fakeEngine(({ method }) =>
     method === 'DELETE' ? { status: 204, body: null } : { body: left.shift() ?? [] },
   )
-  const step = removingNetworks([{ id: 'n1', name: 'shop_default' }], [], { said: [], stays: [] })
+  const step = removeNetworksStep([{ id: 'n1', name: 'shop_default' }], [], { removed: [], inUse: [] })
   const tools = { engine: async () => engine.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const closing = { done: () => 'removed', standing: () => '' }
-  const seen: StepSighting[] = []
-  for await (const each of takeSteps([step], closing, tools, new AbortController().signal)) seen.push(each)
-  expect(seen.at(-1)).toMatchObject({ state: 'converged', steps: [{ detail: 'shop_default' }] })
+  const summary = { done: () => 'removed', describeState: () => '' }
+  const updates: StepStatus[] = []
+  for await (const each of runSteps([step], summary, tools, new AbortController().signal)) updates.push(each)
+  expect(updates.at(-1)).toMatchObject({ state: 'converged', steps: [{ detail: 'shop_default' }] })
   expect(left).toEqual([])
   await engine.close()
 })

@@ -1,5 +1,4 @@
-// What a deploy leaves in the database, whatever the files hold, and how one goes back to it: the whole way from files over the
-// plan to the revision.
+// Follows files through plan and revision, to check that no secret reaches the database and that rollbacks work.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,36 +8,35 @@ import type { Json } from '../../core/compose/stackRequests.ts'
 import { openDatabase } from '../../core/store/database.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { refuseIfChanged } from './applyService.ts'
-import { HeldPlans, type HeldPlan } from './heldPlans.ts'
-import { liveService, readLiveSwarm } from './liveStack.ts'
+import { assertUnchanged } from './applyService.ts'
+import { PendingPlans, type PendingPlan } from './pendingPlans.ts'
+import { parseLiveService, readLiveSwarm } from './liveStack.ts'
 import { planRevision } from './planRevision.ts'
-import { planSource, type PlanSurroundings } from './planSource.ts'
-import { recorded } from './recorded.ts'
+import { planSource, type PlanContext } from './planSource.ts'
+import { recordDeploy } from './recordDeploy.ts'
 import { revisionTable } from './revisionTable.ts'
-import { isAsMarked } from './secretMarks.ts'
-import { keptMarks, keptVariables } from './stackTools.ts'
+import { matchesFingerprint } from './secretFingerprints.ts'
+import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 
 const { signal } = new AbortController()
-const closing: Array<() => unknown> = []
+const cleanups: Array<() => unknown> = []
 afterEach(async () => {
-  for (const close of closing.splice(0).toReversed()) await close()
+  for (const close of cleanups.splice(0).toReversed()) await close()
 })
 
 interface Live {
   services?: Json[]
   secrets?: Json[]
   networks?: Json[]
-  /** What the tag web:1 names; images are looked up where it names any. */
+  /** The digest of web:1. Images are resolved only if this is set. */
   digest?: string
-  /** Images that tasks of shop_web were seen with. */
+  /** The image history of shop_web. */
   used?: string[]
 }
 
-/** A swarm that has `live`, and the stack `shop` in it. */
-async function stackOn(live: Live = {}) {
+async function setUpStack(live: Live = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revision-'))
-  closing.push(() => rmSync(folder, { recursive: true, force: true }))
+  cleanups.push(() => rmSync(folder, { recursive: true, force: true }))
   const database = openDatabase(folder)
   const fake = await fakeEngine(({ path }) => ({
     body: path.startsWith('/distribution/')
@@ -46,20 +44,20 @@ async function stackOn(live: Live = {}) {
       : ({ '/services': live.services, '/secrets': live.secrets, '/networks': live.networks }[path] ?? []),
   }))
   const { engine } = fake
-  closing.push(() => fake.close())
+  cleanups.push(() => fake.close())
   const sealed = new Map<string, string>()
   const secrets = {
-    keep: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
-    one: (owner: string, hop = 0) => sealed.get(`${owner} ${hop}`) ?? null,
+    save: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
+    get: (owner: string, hop = 0) => sealed.get(`${owner} ${hop}`) ?? null,
     forgetAll: (owner: string) => void [0, 1].map((hop) => sealed.delete(`${owner} ${hop}`)),
   }
   const stacks = {
-    plans: new HeldPlans(),
+    plans: new PendingPlans(),
     revisions: revisionTable(database),
-    variables: keptVariables(secrets),
-    marks: keptMarks(secrets),
+    variables: createVariableStore(secrets),
+    marks: createFingerprintStore(secrets),
     images: {
-      of: () =>
+      list: () =>
         (live.used ?? []).map((image) => ({ service: 'shop_web', image, seenAt: '2026-01-01T00:00:00Z' })),
     },
     nodes: async () => ({ volumes: new Map(), holders: new Map() }),
@@ -67,47 +65,50 @@ async function stackOn(live: Live = {}) {
     scaledByLoad: () => new Set<string>(),
     git: { env: {} },
   }
-  const around: PlanSurroundings = {
+  const context: PlanContext = {
     engine,
     state: emptyClusterState({ state: 'idle' }),
     logins: async () => null,
     stacks,
   }
   const resolves = () => (live.digest === undefined ? 'never' : 'always')
-  const plan = (source: StackSource): Promise<HeldPlan> =>
+  const plan = (source: StackSource): Promise<PendingPlan> =>
     planSource(
-      around,
+      context,
       { connectionId: 'c', stack: 'shop', source, prune: false, resolveImage: resolves() },
       signal,
     )
   return {
     plan,
     stacks,
-    /** As releases wrote revisions that kept no images. */
+    /** Simulates revisions from releases that did not store images. */
     loseImages: () =>
       database.exec("UPDATE stack_revisions SET document = json_remove(document, '$.images')"),
-    /** As a host that cannot seal anything loses them with its program. */
+    /** Simulates a restart of a host that has no encrypted storage. */
     loseVariables: () => sealed.clear(),
     back: async (revision: string, prune?: boolean) =>
       (
         await planRevision(
-          around,
+          context,
           { connectionId: 'c', stack: 'shop', revision, prune, resolveImage: resolves() },
           signal,
         )
       ).held,
-    /** Writes a deploy down as one that converged. @param sent logins, by the service's id @returns the revision's id, and all that is written of revisions */
+    /**
+     * Records a successful deploy. Returns the revision's ID and a dump of the revisions table.
+     * @param sent registry credentials by service ID
+     */
     deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
-      const held = await plan(source)
-      expect(held.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-      const { settle, onObject, onLogin } = await recorded(
-        held,
+      const pending = await plan(source)
+      expect(pending.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+      const { settle, onObject, onLogin } = await recordDeploy(
+        pending,
         { stacks, caller: { via: 'rest', user: 'ada' } },
         await readLiveSwarm(engine, signal),
       )
-      for (const object of held.objects) onObject(object, `id of ${object.name}`)
+      for (const object of pending.objects) onObject(object, `id of ${object.name}`)
       for (const [id, login] of Object.entries(sent)) onLogin(id, login)
-      for await (const _ of settle(ended())) continue
+      for await (const _ of settle(converged())) continue
       const id = stacks.revisions.list('', 'shop')[0]?.revision.id ?? ''
       const written = JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())
       return { id, written }
@@ -115,7 +116,7 @@ async function stackOn(live: Live = {}) {
   }
 }
 
-async function* ended() {
+async function* converged() {
   yield { state: 'converged' as const, progress: null, detail: '', log: [], steps: [] }
 }
 
@@ -135,9 +136,9 @@ const live = (name: string, more: Json = {}, spec: Json = {}): Json => ({
   ...more,
 })
 
-it('Variables that were lost, given again for a deploy that changes nothing, are kept with the revision that stands', async () => {
+it('stores re-entered variables with the current revision if the deploy changes nothing', async () => {
   const swarm: Live = {}
-  const { deploy, plan, loseVariables, stacks } = await stackOn(swarm)
+  const { deploy, plan, loseVariables, stacks } = await setUpStack(swarm)
   const files = source({ 'stack.yml': web().replace(':1', ':${TAG}') }, { env: { TAG: '2.14' } })
   const { id } = await deploy(files)
   const [wanted] = (await plan(files)).services
@@ -152,20 +153,20 @@ it('Variables that were lost, given again for a deploy that changes nothing, are
     },
   ]
   loseVariables()
-  expect(stacks.variables.kept(id, ['TAG'])).toBeNull()
+  expect(stacks.variables.get(id, ['TAG'])).toBeNull()
   expect((await deploy(files)).id).toBe(id)
-  expect(stacks.variables.kept(id, ['TAG'])).toEqual({ TAG: '2.14' })
+  expect(stacks.variables.get(id, ['TAG'])).toEqual({ TAG: '2.14' })
 })
 
-describe('going back after a tag has moved', () => {
-  const [old, young] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
+describe('rolling back after a tag has moved', () => {
+  const [old, newer] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
   const files = source({ 'stack.yml': web() })
-  /** Revision 1 ran `old`, revision 2 runs `young`. */
+  /** Revision 1 ran `old`, and revision 2 runs `newer`. */
   const moved = async () => {
     const swarm: Live = { digest: old }
-    const stack = await stackOn(swarm)
+    const stack = await setUpStack(swarm)
     const { id } = await stack.deploy(files)
-    swarm.digest = young
+    swarm.digest = newer
     swarm.services = [live('shop_web', {}, (await stack.plan(files)).services[0]?.spec)]
     await stack.deploy(files)
     return { ...stack, swarm, id }
@@ -175,20 +176,20 @@ describe('going back after a tag has moved', () => {
     services: [{ spec: { TaskTemplate: { ContainerSpec: { Image: image } } } }],
   })
 
-  it('runs the image of then', async () => {
+  it('uses the revision’s original image', async () => {
     const { back, id } = await moved()
     expect(await back(id)).toMatchObject(running(`web:1@${old}`))
   })
 
-  it('finds the image of then for a revision that did not keep it, or says that the tag may have moved', async () => {
+  it('finds an unrecorded image in the history, or warns that the tag may have moved', async () => {
     const { back, id, swarm, loseImages } = await moved()
     loseImages()
     expect((await back(id)).plan.findings).toMatchObject([{ code: 'plan.tagMoved', item: 'shop_web' }])
-    swarm.used = [`web:1@${young}`, `web:1@${old}`]
+    swarm.used = [`web:1@${newer}`, `web:1@${old}`]
     expect(await back(id)).toMatchObject(running(`web:1@${old}`))
   })
 
-  it('says nothing where the tag is still the one of then', async () => {
+  it('does not warn if the tag points to the original image', async () => {
     const { back, id, swarm, loseImages } = await moved()
     loseImages()
     swarm.digest = old
@@ -196,19 +197,19 @@ describe('going back after a tag has moved', () => {
   })
 })
 
-describe('a secret that was deployed from here', () => {
+describe('a secret that Swarmdeck deployed', () => {
   const files = (value: string) => source({ 'stack.yml': `${web()}${secret('./db.txt')}`, 'db.txt': value })
 
-  it('is known to have another value in the files, which needs a new name', async () => {
+  it('needs a new name if its value changes', async () => {
     const swarm: Live = {}
-    const { deploy, plan } = await stackOn(swarm)
+    const { deploy, plan } = await setUpStack(swarm)
     const { written } = await deploy(files('hush'))
     expect(written).not.toMatch(/hush|aHVzaA/)
     swarm.secrets = [live('shop_db'), live('shop_db_v2')]
 
     const same = await plan(files('hush'))
     expect(same.plan).toMatchObject({ blocked: false, findings: [] })
-    expect(same.plan.items.find(({ kind }) => kind === 'secret')?.note).toContain('deployed from here')
+    expect(same.plan.items.find(({ kind }) => kind === 'secret')?.note).toContain('matches the last deploy')
 
     const other = await plan(files('quiet'))
     expect(other.plan).toMatchObject({
@@ -224,9 +225,9 @@ describe('a secret that was deployed from here', () => {
     })
   })
 
-  it('is not known where somebody made it anew since, or what tells it was lost', async () => {
+  it('cannot be compared if it was recreated or its fingerprint was lost', async () => {
     const swarm: Live = {}
-    const { deploy, plan, loseVariables } = await stackOn(swarm)
+    const { deploy, plan, loseVariables } = await setUpStack(swarm)
     await deploy(files('hush'))
     swarm.secrets = [live('shop_db', { ID: 'another' })]
     const unread = { blocked: false, findings: [{ severity: 'note', code: 'plan.secretUnread' }] }
@@ -237,28 +238,28 @@ describe('a secret that was deployed from here', () => {
   })
 })
 
-it('The login that a service was last sent with goes on to revisions that leave it alone, as old ones are forgotten', async () => {
+it('carries credential fingerprints forward to new revisions, except for removed services', async () => {
   const swarm: Live = { services: [live('shop_web'), live('shop_old')] }
-  const { deploy, stacks } = await stackOn(swarm)
+  const { deploy, stacks } = await setUpStack(swarm)
   await deploy(source({ 'stack.yml': web() }), { 'id of shop_web': 'login', 'id of shop_old': 'login' })
   swarm.services = [live('shop_web')]
   const { id } = await deploy(source({ 'stack.yml': web('    command: serve\n') }))
-  const marks = stacks.marks.kept(id)
-  expect(isAsMarked(marks, 'id of shop_web', 'login')).toBe(true)
-  expect(isAsMarked(marks, 'id of shop_old', 'login')).toBeNull()
+  const marks = stacks.marks.get(id)
+  expect(matchesFingerprint(marks, 'id of shop_web', 'login')).toBe(true)
+  expect(matchesFingerprint(marks, 'id of shop_old', 'login')).toBeNull()
 })
 
 describe('the database never holds', () => {
-  it('the file of a secret that has become external and is sent all the same', async () => {
-    const { deploy } = await stackOn({ secrets: [live('db')] })
+  it('the leftover file of a secret that is now external', async () => {
+    const { deploy } = await setUpStack({ secrets: [live('db')] })
     const { written } = await deploy(
       source({ 'stack.yml': `${web()}secrets:\n  db:\n    external: true\n`, 'db.txt': 'hush' }),
     )
     expect(written).not.toContain('hush')
   })
 
-  it('files of a chosen folder that nothing names, but those of env_file and configs', async () => {
-    const { deploy } = await stackOn()
+  it('unreferenced files, although it stores env files and configs', async () => {
+    const { deploy } = await setUpStack()
     const { written } = await deploy(
       source({
         'stack.yml': `${web('    env_file: ./web.env\n')}configs:\n  motd:\n    file: ./motd.txt\n`,
@@ -272,8 +273,8 @@ describe('the database never holds', () => {
     expect(written).toContain('hello')
   })
 
-  it('the file of a secret that a later compose file defines anew', async () => {
-    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+  it('the file of a secret that a later Compose file overrides', async () => {
+    const { deploy, back } = await setUpStack({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source(
         {
@@ -289,8 +290,8 @@ describe('the database never holds', () => {
     expect((await back(id)).plan.blocked).toBe(false)
   })
 
-  it('the value of a secret in .env, which is sealed where the files are filled in from it', async () => {
-    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+  it('a secret value from .env, which is encrypted if the files use it', async () => {
+    const { deploy, back } = await setUpStack({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source({
         'stack.yml': `${web('    environment: { URL: "db?${DB_LOGIN}", MODE: "${MODE}" }\n')}${secret('./db')}`,
@@ -300,14 +301,14 @@ describe('the database never holds', () => {
     )
     expect(written).not.toContain('hush')
     expect(written).toContain('MODE=calm\\\\nDB_LOGIN\\\\nUNUSED\\\\n')
-    const { plan, services, source: then } = await back(id)
+    const { plan, services, source: restored } = await back(id)
     expect(JSON.stringify(plan)).not.toContain('hush')
     expect(JSON.stringify(services)).toContain('URL=db?hush')
-    expect(then.env).toEqual({ DB_LOGIN: 'hush' })
+    expect(restored.env).toEqual({ DB_LOGIN: 'hush' })
   })
 
-  it('the value of a secret over several lines in .env, too', async () => {
-    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+  it('a multiline secret value from .env', async () => {
+    const { deploy, back } = await setUpStack({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source({
         'stack.yml': `${web('    environment: { URL: "db?${DB_LOGIN}", MODE: "${MODE}" }\n')}${secret('./db')}`,
@@ -320,11 +321,11 @@ describe('the database never holds', () => {
     expect((await back(id)).source.env).toEqual({ DB_LOGIN: 'hush\nquiet' })
   })
 
-  it('what a variable that may be a password fills into a command line, now or before', async () => {
+  it('a current or previous password that was interpolated into a command', async () => {
     const command = (password: string): Json => ({
       TaskTemplate: { ContainerSpec: { Image: 'web:1', Args: ['serve', `-p${password}`] } },
     })
-    const { deploy, plan } = await stackOn({ services: [live('shop_web', {}, command('former'))] })
+    const { deploy, plan } = await setUpStack({ services: [live('shop_web', {}, command('former'))] })
     const files = {
       'stack.yml': web(
         '    command: [serve, "-p${DB_PW}"]\n    healthcheck: { test: "ping --pass ${OTHER_PASSWORD}" }\n',
@@ -344,12 +345,14 @@ describe('the database never holds', () => {
     expect(JSON.stringify(next.services)).toContain('-plouder')
   })
 
-  it('a value of a service in the refusal to overwrite it, which goes to the audit log', () => {
+  it('a service’s values in a conflict error, which goes to the audit log', () => {
     const [seen, now] = ['hush', 'quiet'].map((password) =>
-      liveService(live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } })),
+      parseLiveService(
+        live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } }),
+      ),
     )
-    if (seen === undefined || now === undefined) throw new Error('there are two')
-    expect(() => refuseIfChanged(seen, now, new Map())).toThrow(
+    if (seen === undefined || now === undefined) throw new Error('expected two services')
+    expect(() => assertUnchanged(seen, now, new Map())).toThrow(
       expect.objectContaining({
         message: 'shop_web changed since the plan was made: command.',
         details: { service: 'shop_web', changes: ['command'] },
@@ -358,39 +361,36 @@ describe('the database never holds', () => {
   })
 })
 
-describe('going back', () => {
-  const labelled = { Labels: { 'com.docker.stack.namespace': 'shop', seen: 'yes' } }
+describe('rolling back', () => {
+  const labeled = { Labels: { 'com.docker.stack.namespace': 'shop', seen: 'yes' } }
 
   it.each([
     ['stack.yml', './a/../db.txt', 'db.txt'],
     ['deploy/stack.yml', '../secrets/db.txt', 'secrets/db.txt'],
-  ])(
-    'from %s with the secret %s sends no value in place of the one that is not kept',
-    async (yml, file, path) => {
-      const swarm: Live = { secrets: [live('shop_db')] }
-      const { deploy, back } = await stackOn(swarm)
-      const { id } = await deploy(source({ [yml]: `${web()}${secret(file)}`, [path]: 'hush' }))
+  ])('to %s sends no data for the unstored secret %s', async (yml, file, path) => {
+    const swarm: Live = { secrets: [live('shop_db')] }
+    const { deploy, back } = await setUpStack(swarm)
+    const { id } = await deploy(source({ [yml]: `${web()}${secret(file)}`, [path]: 'hush' }))
 
-      swarm.secrets = [live('shop_db', {}, labelled)]
-      const relabels = await back(id)
-      expect(relabels.plan.blocked).toBe(false)
-      expect(relabels.objects).toMatchObject([{ name: 'shop_db', verb: 'update' }])
-      expect(relabels.objects[0]?.body).not.toHaveProperty('Data')
+    swarm.secrets = [live('shop_db', {}, labeled)]
+    const relabels = await back(id)
+    expect(relabels.plan.blocked).toBe(false)
+    expect(relabels.objects).toMatchObject([{ name: 'shop_db', verb: 'update' }])
+    expect(relabels.objects[0]?.body).not.toHaveProperty('Data')
 
-      swarm.secrets = []
-      const gone = await back(id)
-      expect(gone.plan.findings).toMatchObject([
-        { severity: 'error', code: 'plan.secretGone', item: 'shop_db' },
-      ])
-    },
-  )
+    swarm.secrets = []
+    const gone = await back(id)
+    expect(gone.plan.findings).toMatchObject([
+      { severity: 'error', code: 'plan.secretGone', item: 'shop_db' },
+    ])
+  })
 
-  it('removes what later revisions added, and nothing that others put into the stack', async () => {
+  it('removes services from later revisions, but not services that others added', async () => {
     const swarm: Live = { services: [live('shop_left')] }
-    const { deploy, back } = await stackOn(swarm)
+    const { deploy, back } = await setUpStack(swarm)
     const { id } = await deploy(source({ 'stack.yml': web() }))
     await deploy(source({ 'stack.yml': `${web()}  extra:\n    image: extra:1\n` }))
-    const verbs = ({ plan }: HeldPlan) =>
+    const verbs = ({ plan }: PendingPlan) =>
       Object.fromEntries(
         plan.items.flatMap(({ kind, name, verb }) => (kind === 'service' ? [[name, verb]] : [])),
       )
@@ -400,8 +400,8 @@ describe('going back', () => {
     expect(verbs(await back(id, false))).toMatchObject({ shop_extra: 'leave' })
 
     swarm.services = [live('shop_web'), live('shop_extra'), live('shop_left')]
-    const careful = await back(id)
-    expect(verbs(careful)).toMatchObject({ shop_extra: 'leave', shop_left: 'leave' })
-    expect(careful.plan.findings.map(({ code }) => code)).toContain('plan.notInFile')
+    const unpruned = await back(id)
+    expect(verbs(unpruned)).toMatchObject({ shop_extra: 'leave', shop_left: 'leave' })
+    expect(unpruned.plan.findings.map(({ code }) => code)).toContain('plan.notInFile')
   })
 })

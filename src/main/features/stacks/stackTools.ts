@@ -1,83 +1,84 @@
-// What actions on stacks may use: plans that are held, what was deployed before, and the variables given then.
+// The stores and lookups that stack actions depend on.
 import { z } from 'zod'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUses.ts'
 import type { LastLocation } from '../services/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
-import type { HeldPlans } from './heldPlans.ts'
-import type { NodeWish, SeenNodes } from './lookAtNodes.ts'
-import type { ScaledByLoad } from './presentReplicas.ts'
-import type { KeptRevision, RevisionTable } from './revisionTable.ts'
-import type { SecretMarks } from './secretMarks.ts'
+import type { PendingPlans } from './pendingPlans.ts'
+import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
+import type { AutoscaledServices } from './autoscaledReplicas.ts'
+import type { StoredRevision, RevisionTable } from './revisionTable.ts'
+import type { SecretFingerprints } from './secretFingerprints.ts'
 
 export interface StackTools {
-  readonly plans: HeldPlans
+  readonly plans: PendingPlans
   readonly revisions: RevisionTable
-  readonly variables: KeptVariables
-  readonly marks: KeptMarks
-  readonly images: Pick<ImageUses, 'of'>
-  /** Services whose replicas a rule keeps within their load. */
-  readonly scaledByLoad: (connectionId: string) => ScaledByLoad
+  readonly variables: VariableStore
+  readonly marks: FingerprintStore
+  readonly images: Pick<ImageUses, 'list'>
+  /** Services that an autoscaling rule manages. */
+  readonly scaledByLoad: (connectionId: string) => AutoscaledServices
   readonly lastLocation: (connectionId: string, serviceId: string) => LastLocation | null
-  /** For the repositories that stacks come from. */
   readonly git: GitDeps
-  /** What only the nodes know of the volumes and ports of a stack; never fails. */
+  /** Queries the nodes for a stack's volumes and ports. Never throws. */
   readonly nodes: (
     connectionId: string,
     stack: string,
-    wish: NodeWish,
+    query: NodeQuery,
     signal: AbortSignal,
-  ) => Promise<SeenNodes>
+  ) => Promise<NodeInspection>
 }
 
-/** Variables that were given beside the files: they may be passwords, so they are sealed as those are. */
-export interface KeptVariables {
-  keep(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
+/** Variables may contain passwords, so they are stored encrypted. */
+export interface VariableStore {
+  save(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
   forget(revisionId: string): void
-  /** Null where there were some and they are no longer known. */
-  kept(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
+  /** Returns null if the revision had variables but their values are lost. */
+  get(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
 }
 
-/** What tells whether a secret changed since a revision was deployed; sealed beside its variables and forgotten with them. */
-export interface KeptMarks {
-  /** Besides those that it has. */
-  keep(revisionId: string, marks: SecretMarks): Promise<void>
-  /** Empty where none are known (any more). */
-  kept(revisionId: string): SecretMarks
+/** Fingerprints are encrypted alongside a revision's variables, and deleted with them. */
+export interface FingerprintStore {
+  /** Merges with the revision's existing fingerprints. */
+  save(revisionId: string, marks: SecretFingerprints): Promise<void>
+  /** Returns an empty object if none are stored. */
+  get(revisionId: string): SecretFingerprints
 }
 
-const texts = z.record(z.string(), z.string())
+const stringMap = z.record(z.string(), z.string())
 
-export const keptVariables = (secrets: Pick<Secrets, 'keep' | 'one' | 'forgetAll'>): KeptVariables => ({
-  keep: async (revisionId, given) => {
-    if (Object.keys(given).length > 0)
-      await secrets.keep(owners.revision(revisionId), 0, JSON.stringify(given))
+export const createVariableStore = (secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>): VariableStore => ({
+  save: async (revisionId, env) => {
+    if (Object.keys(env).length > 0) await secrets.save(owners.revision(revisionId), 0, JSON.stringify(env))
   },
   forget: (revisionId) => secrets.forgetAll(owners.revision(revisionId)),
-  kept: (revisionId, names) => {
+  get: (revisionId, names) => {
     if (names.length === 0) return {}
-    const text = secrets.one(owners.revision(revisionId))
-    return text === null ? null : texts.parse(JSON.parse(text))
+    const text = secrets.get(owners.revision(revisionId))
+    return text === null ? null : stringMap.parse(JSON.parse(text))
   },
 })
 
-const marksHop = 1
+const FINGERPRINTS_SLOT = 1
 
-export function keptMarks(secrets: Pick<Secrets, 'keep' | 'one'>): KeptMarks {
-  const kept = (revisionId: string): SecretMarks => {
-    const text = secrets.one(owners.revision(revisionId), marksHop)
-    return text === null ? {} : texts.parse(JSON.parse(text))
+export function createFingerprintStore(secrets: Pick<Secrets, 'save' | 'get'>): FingerprintStore {
+  const get = (revisionId: string): SecretFingerprints => {
+    const text = secrets.get(owners.revision(revisionId), FINGERPRINTS_SLOT)
+    return text === null ? {} : stringMap.parse(JSON.parse(text))
   }
   return {
-    kept,
-    keep: async (revisionId, marks) => {
+    get,
+    save: async (revisionId, marks) => {
       if (Object.keys(marks).length === 0) return
-      const all = { ...kept(revisionId), ...marks }
-      await secrets.keep(owners.revision(revisionId), marksHop, JSON.stringify(all))
+      const all = { ...get(revisionId), ...marks }
+      await secrets.save(owners.revision(revisionId), FINGERPRINTS_SLOT, JSON.stringify(all))
     },
   }
 }
 
-/** All that revisions tell. The newest comes last: a service may get another login, where a secret never gets another value. */
-export const marksOf = (history: readonly KeptRevision[], marks: KeptMarks): SecretMarks =>
-  Object.fromEntries(history.toReversed().flatMap(({ revision }) => Object.entries(marks.kept(revision.id))))
+/** Newer revisions take precedence, because a service's credentials can change. A secret's value cannot. */
+export const collectFingerprints = (
+  history: readonly StoredRevision[],
+  marks: FingerprintStore,
+): SecretFingerprints =>
+  Object.fromEntries(history.toReversed().flatMap(({ revision }) => Object.entries(marks.get(revision.id))))

@@ -1,24 +1,23 @@
-// Which Compose is used and as whom, and that it talks to the very engine that is connected.
 import { describe, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { downScript, unpackScript, upScript } from './composeScript.ts'
 import { findCompose } from './findCompose.ts'
-import { projectOf } from './project.ts'
-import { listProjects } from './projects.ts'
+import { createProjectBundle } from './projectBundle.ts'
+import { listProjects } from './listProjects.ts'
 
 const { signal } = new AbortController()
-const said = (facts: Readonly<Record<string, string | undefined>>): string =>
+const toOutput = (facts: Readonly<Record<string, string | undefined>>): string =>
   Object.entries(facts)
     .map(([key, value]) => (value === undefined ? '' : `${key}=${value}\n`))
     .join('')
 
 async function find(
-  answer: (asRoot: boolean) => Readonly<Record<string, string | undefined>>,
+  respond: (asRoot: boolean) => Readonly<Record<string, string | undefined>>,
   socket: string | null = '/run/docker.sock',
 ) {
   const engine = await fakeEngine(bodiesByPath({ '/info': { ID: 'ABCD' } }))
-  const host = fakeHost({ run: (_, asRoot) => ({ stdout: said(answer(asRoot)) }) })
+  const host = fakeHost({ run: (_, asRoot) => ({ stdout: toOutput(respond(asRoot)) }) })
   try {
     return { found: await findCompose(engine.engine, host, socket, signal), host }
   } finally {
@@ -26,14 +25,14 @@ async function find(
   }
 }
 
-describe('Compose on a machine', () => {
-  it('is the docker command’s own, asked at the socket of the connection', async () => {
+describe('detecting Compose', () => {
+  it('uses the CLI plugin with the connection’s socket', async () => {
     const { found, host } = await find(() => ({ command: 'docker compose', version: 'v2.40.3', id: 'ABCD' }))
     expect(found).toMatchObject({ command: 'docker compose', version: '2.40.3', asRoot: false })
     expect(host.ran[0]?.script).toContain('DOCKER_HOST=unix:///run/docker.sock; export DOCKER_HOST')
   })
 
-  it('runs as root where the login may not use the engine', async () => {
+  it('falls back to root if the user has no access to Docker', async () => {
     const { found } = await find((asRoot) =>
       asRoot
         ? { command: 'docker-compose', version: '1.29.2', id: 'ABCD' }
@@ -43,22 +42,22 @@ describe('Compose on a machine', () => {
   })
 
   it.each([
-    ['there is none', { command: '', version: '' }, 'standalone.noCompose'],
+    ['Compose is not installed', { command: '', version: '' }, 'standalone.noCompose'],
     [
-      'it reaches another engine',
+      'Compose uses a different daemon',
       { command: 'docker compose', version: '2', id: 'OTHER' },
       'nodeLink.otherMachine',
     ],
     [
-      'it reaches none',
+      'Compose cannot reach the daemon',
       { command: 'docker compose', version: '2', said: 'Cannot connect to the Docker daemon' },
       'docker.notRunning',
     ],
-  ])('is refused where %s', async (_, facts, code) => {
+  ])('fails if %s', async (_, facts, code) => {
     await expect(find(() => facts)).rejects.toMatchObject({ code })
   })
 
-  it('is not looked for without a socket on that machine', async () => {
+  it('fails without a socket on the host', async () => {
     await expect(find(() => ({}), null)).rejects.toMatchObject({ code: 'host.noShell' })
   })
 })
@@ -71,41 +70,43 @@ describe('a project', () => {
     profiles: ['a', 'b'],
   })
 
-  it('keeps its files inside of its folder, and takes only names that a shell takes', async () => {
+  it('rejects paths outside its folder and invalid variable names', async () => {
     for (const path of ['../x.yml', '/etc/x.yml', 'a/../../x.yml', 'a\nb.yml'])
-      await expect(projectOf(source(path), undefined, signal), path).rejects.toMatchObject({
+      await expect(createProjectBundle(source(path), undefined, signal), path).rejects.toMatchObject({
         code: 'input.invalid',
       })
-    await expect(projectOf(source('c.yml', { 'A;rm': 'x' }), undefined, signal)).rejects.toMatchObject({
+    await expect(
+      createProjectBundle(source('c.yml', { 'A;rm': 'x' }), undefined, signal),
+    ).rejects.toMatchObject({
       code: 'input.invalid',
     })
     await expect(
-      projectOf({ ...source('c.yml'), compose: ['d.yml'] }, undefined, signal),
-    ).rejects.toMatchObject({ message: 'The file d.yml is not among the given ones.' })
+      createProjectBundle({ ...source('c.yml'), compose: ['d.yml'] }, undefined, signal),
+    ).rejects.toMatchObject({ message: 'The file d.yml was not provided.' })
   })
 
-  it('is quoted in its scripts, whatever its variables hold', async () => {
-    const project = await projectOf(source('it is.yml', { WORD: "it's $(id)" }), undefined, signal)
+  it('has its paths and variables quoted in scripts', async () => {
+    const project = await createProjectBundle(source('it is.yml', { WORD: "it's $(id)" }), undefined, signal)
     const { found } = await find(() => ({ command: 'docker compose', version: '2', id: 'ABCD' }))
     const up = upScript(found, 'shop', project, false)
     expect(up).toContain(`WORD='it'\\''s $(id)'; export WORD`)
     expect(up).toContain("docker compose -p shop -f 'it is.yml' up -d")
     expect(up).toContain('COMPOSE_PROFILES=a,b; export COMPOSE_PROFILES')
-    const there = { name: 'shop', folder: '/srv/shop', files: ['a.yml', 'b.yml'] }
-    expect(downScript(found, there, true)).toMatch(
+    const running = { name: 'shop', folder: '/srv/shop', files: ['a.yml', 'b.yml'] }
+    expect(downScript(found, running, true)).toMatch(
       /\ncd \/ .*\nexec docker compose -p shop down --remove-orphans -v/,
     )
-    const first = { ...found, command: 'docker-compose', version: '1.29.2' } as const
-    expect(downScript(first, there, false)).toMatch(
+    const composeV1 = { ...found, command: 'docker-compose', version: '1.29.2' } as const
+    expect(downScript(composeV1, running, false)).toMatch(
       /\ncd \/srv\/shop .*\nexec docker-compose -p shop -f a\.yml -f b\.yml down --remove-orphans 2/,
     )
     expect(unpackScript('shop', 10, project.compose)).toContain('-eq 10 ]')
   })
 })
 
-describe('projects of an engine', () => {
-  it('are told by the labels of their containers; one-off ones are none', async () => {
-    const container = (labels: Record<string, string>, more: object = {}) => ({
+describe('listing projects', () => {
+  it('groups containers by label and ignores one-off containers', async () => {
+    const container = (labels: Record<string, string>, overrides: object = {}) => ({
       Id: 'abc',
       Names: ['/shop-web-1'],
       Image: 'nginx',
@@ -115,7 +116,7 @@ describe('projects of an engine', () => {
       Labels: Object.fromEntries(
         Object.entries(labels).map(([key, value]) => [`com.docker.compose.${key}`, value]),
       ),
-      ...more,
+      ...overrides,
     })
     const engine = await fakeEngine(
       bodiesByPath({

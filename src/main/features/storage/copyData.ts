@@ -1,35 +1,35 @@
-// Copies what is in one volume into another on the same node, by a container that lives for just that.
+// Copies one volume into another on the same node, using a temporary container.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
-import { mountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
-import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
-import type { VolumeWish } from './volumeVerbs.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountFailure.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
+import type { VolumeSpec } from './volumeApi.ts'
 
-/** On the containers that copy; one that a killed program left is known by it. */
+/** Identifies copy containers that were left behind by a crash. */
 export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
- * POST /containers/create, start; looks until it has ended, over a link that is cut too; removes it whatever happens. Pulls the
- * image where the node lacks it. Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` where the copy would write over what is there,
- * `host.commandFailed` with what cp said, the signal's reason.
+ * Pulls the image if needed, waits for the container even across reconnects, and always removes it.
+ * Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` if data would be overwritten,
+ * `host.commandFailed` with cp's output, or the signal's abort reason.
  */
 export async function* copyData(
   host: Host,
-  what: {
+  request: {
     readonly from: string
-    readonly to: VolumeWish
+    readonly to: VolumeSpec
     readonly mode: CopyMode
     readonly image: string
-    readonly logins: RegistryLogins
+    readonly logins: RegistryAuthProvider
   },
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, void> {
-  const { from, image, mode } = what
-  const { name: to, driver, options } = what.to
+): AsyncGenerator<StepProgress, void> {
+  const { from, image, mode } = request
+  const { name: to, driver, options } = request.to
   const about = `the copy of ${from}`
   const mount = (Source: string, Target: string, ReadOnly: boolean): object => ({
     Type: 'volume',
@@ -57,10 +57,10 @@ export async function* copyData(
       Mounts: [mount(from, '/from', true), mode === 'check' ? anonymous : mount(to, '/to', false)],
     },
   }
-  const job = { about, what: `Copying ${from} to ${to}`, logins: what.logins }
+  const job = { about, description: `Copying ${from} to ${to}`, logins: request.logins }
   try {
-    const { status, said } = yield* runContainer(host, body, job, signal)
-    if (status !== 0) throw copyFailure(status, said, { from, to })
+    const { status, output } = yield* runContainer(host, body, job, signal)
+    if (status !== 0) throw toCopyError(status, output, { from, to })
   } catch (error) {
     throw mountError(error, from, to)
   }
@@ -68,10 +68,10 @@ export async function* copyData(
 
 function mountError(error: unknown, from: string, to: string): unknown {
   if (!(error instanceof AppError)) return error
-  const failure = mountFailure(error.message)
+  const failure = parseMountFailure(error.message)
   if (failure === null) return error
-  const which = failure.volume ?? `${from} or ${to}`
-  return new AppError('volume.mountFailed', `${which} cannot be mounted: ${failure.cause}.`, {
+  const volumeName = failure.volume ?? `${from} or ${to}`
+  return new AppError('volume.mountFailed', `${volumeName} cannot be mounted: ${failure.cause}.`, {
     details: { said: withoutMountPasswords(error.message) },
     cause: error,
   })

@@ -1,36 +1,35 @@
-// A new volume with files in it, before a service mounts it: what lay beside a Compose file goes to the node that needs it.
+// Creates a volume on a node and copies a stack's files into it before any service mounts it.
 import { Readable } from 'node:stream'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { dropContainer, makeContainer } from '../../core/containers/makeContainer.ts'
-import { memoryFile, tarOf } from '../../core/docker/tar.ts'
+import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
+import { memoryFile, createTarStream } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { copyLabel } from './copyData.ts'
-import { createVolume, type VolumeWish } from './volumeVerbs.ts'
+import { createVolume, type VolumeSpec } from './volumeApi.ts'
 
-export interface VolumeFilling {
-  readonly volume: VolumeWish
-  /** Of the service that mounts it at `target`: as on its first start, the volume begins with what the image has there. */
+export interface FillVolumeOptions {
+  readonly volume: VolumeSpec
+  /** The service's image. As on a first start, Docker initializes the volume with its content at `target`. */
   readonly image: string
   readonly target: string
-  /** Whom the files belong to. */
   readonly owner: { readonly uid: number; readonly gid: number }
-  /** Their paths are those in the volume. */
+  /** Paths are relative to the volume. */
   readonly files: readonly StackFile[]
 }
 
-const removingMs = 20_000
+const CLEANUP_TIMEOUT_MS = 20_000
 
 /**
- * POST /volumes/create, POST /containers/create, PUT /containers/{id}/archive; the container never starts. Pulls the image where
- * the node lacks it. Done again, it writes the same files. Errors: `image.unresolved`, `object.name`, those of the engine.
+ * Uploads the files through a container that is never started, and pulls its image if needed. Safe to retry.
+ * Errors: `image.unresolved`, `object.name`, or any Docker error.
  */
 export async function fillVolume(
   engine: Engine,
-  { volume, image, target, owner, files }: VolumeFilling,
-  logins: RegistryLogins,
+  { volume, image, target, owner, files }: FillVolumeOptions,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
   const about = `volume ${volume.name}`
@@ -41,19 +40,19 @@ export async function fillVolume(
     Labels: { [copyLabel]: volume.name },
     HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'volume', Source: volume.name, Target: target }] },
   }
-  const id = await makeContainer(engine, body, { about, logins }, signal)
+  const id = await createContainer(engine, body, { about, logins }, signal)
   try {
     const entries = files.map(({ path, text, encoding }) => {
       const bytes = Buffer.from(text, encoding)
       return { ...memoryFile(path, bytes, modeForContent(bytes)), owner }
     })
-    const archive = Readable.from(tarOf(entries))
+    const archive = Readable.from(createTarStream(entries))
     await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
   } catch (error) {
     throw toAppError(error, about)
   } finally {
-    await dropContainer(engine, id, AbortSignal.timeout(removingMs)).catch(() => {
-      // It holds the volume then, and removing that names it.
+    await removeContainer(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {
+      // The leftover container is reported if someone later tries to remove the volume.
     })
   }
 }

@@ -1,22 +1,22 @@
-// The volumes of all nodes by name: what differs, who uses them, what failed. Pure.
+// Groups the volumes of all nodes by name, with their differences, users and mount failures.
 import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { mountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
-import { stackOf } from '../../core/docker/fields.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountFailure.ts'
+import { stackOf } from '../../core/docker/fieldSchemas.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
 import type { MountingService, ServiceMounts } from './serviceMounts.ts'
 
-type Placed = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
+type VolumeOnNode = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
 
-/** Every name that a node has or a service mounts, by name; anonymous ones last. */
+/** Includes volumes that a service mounts but no node has yet. Sorted by name, with anonymous volumes last. */
 export function groupVolumes(
-  found: readonly Placed[],
+  found: readonly VolumeOnNode[],
   mounts: ServiceMounts,
   state: Pick<ClusterState, 'tasks' | 'services' | 'nodes' | 'shares'>,
 ): Volume[] {
   const on = Map.groupBy(found.filter(isFirst), ({ name }) => name)
-  const failures = mountFailures(mounts, state)
+  const failures = findMountFailures(mounts, state)
   const spaces = new Map(
     (state.shares ?? []).flatMap(({ volumes, totalBytes, freeBytes }) =>
       totalBytes === null ? [] : volumes.map((name) => [name, { space: { totalBytes, freeBytes } }] as const),
@@ -33,13 +33,13 @@ export function groupVolumes(
     .sort((a, b) => Number(a.anonymous) - Number(b.anonymous) || a.name.localeCompare(b.name))
 }
 
-/** Of a cluster volume only the first manager's: it is one thing, not one on each node. */
-const isFirst = ({ clusterId }: Placed, index: number, all: readonly Placed[]): boolean =>
+/** Every manager lists the same cluster volume, so keep only its first occurrence. */
+const isFirst = ({ clusterId }: VolumeOnNode, index: number, all: readonly VolumeOnNode[]): boolean =>
   clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
 
 function group(
   name: string,
-  on: readonly Placed[],
+  on: readonly VolumeOnNode[],
   services: readonly MountingService[],
   failures: VolumeFailure[],
 ): Volume {
@@ -54,13 +54,13 @@ function group(
     kind: volumeKind(driver, options),
     on: on.toSorted((a, b) => a.hostname.localeCompare(b.hostname)),
     services: [...services],
-    differs: differing(on),
+    differs: findDifferences(on),
     drifted: [
       ...new Set(
         services
-          .filter(({ options: asked }) => Object.keys(asked).length > 0)
+          .filter(({ options: requested }) => Object.keys(requested).length > 0)
           .flatMap((service) =>
-            on.flatMap((volume) => differing([volume, { ...service, driver: volume.driver }])),
+            on.flatMap((volume) => findDifferences([volume, { ...service, driver: volume.driver }])),
           ),
       ),
     ],
@@ -68,13 +68,15 @@ function group(
   }
 }
 
-/** A volume without a label belongs to the stack whose services alone mount it. */
+/** An unlabeled volume belongs to a stack if only that stack's services mount it. */
 function onlyStack([first, ...others]: readonly MountingService[]): string | null {
   return first !== undefined && others.every(({ stack }) => stack === first.stack) ? first.stack : null
 }
 
-/** Keys whose values are not the same in all; `driver` for the driver itself, `password` for what the options hide. */
-function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[]): string[] {
+/** Returns the differing option keys, plus `driver` and `password` if those differ. */
+function findDifferences(
+  all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[],
+): string[] {
   const keys = new Set(all.flatMap(({ options }) => Object.keys(options)))
   const isMixed = (values: readonly (string | undefined)[]): boolean => new Set(values).size > 1
   const differs = [
@@ -85,15 +87,15 @@ function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'pass
   return [...new Set(differs)]
 }
 
-/** By volume. A text that names no volume belongs to the only one its service mounts. */
-export function mountFailures(
+/** Keyed by volume. An error that names no volume is attributed to the service's volume if it has only one. */
+export function findMountFailures(
   mounts: ServiceMounts,
   { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
 ): ReadonlyMap<string, VolumeFailure[]> {
   const found = new Map<string, VolumeFailure[]>()
   for (const task of tasks.values()) {
     if (task.phase !== 'failed' || task.error === null) continue
-    const failure = mountFailure(task.error)
+    const failure = parseMountFailure(task.error)
     if (failure === null) continue
     const mounted = [...mounts].filter(([, users]) => users.some(({ id }) => id === task.serviceId))
     const name = failure.volume ?? (mounted.length === 1 ? mounted[0]?.[0] : undefined)
@@ -111,17 +113,17 @@ export function mountFailures(
   return found
 }
 
-/** Those of the services of one stack, the newest first. */
+/** Sorted newest first. */
 export function failedMountsOf(
   stack: string,
   mounts: ServiceMounts,
   state: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
 ): FailedMount[] {
-  const own = new Set(
+  const stackServices = new Set(
     [...state.services.values()].filter((each) => each.stack === stack).map(({ name }) => name),
   )
-  return [...mountFailures(mounts, state)]
+  return [...findMountFailures(mounts, state)]
     .flatMap(([volume, failures]) => failures.map((failure) => ({ ...failure, volume })))
-    .filter(({ service }) => own.has(service))
+    .filter(({ service }) => stackServices.has(service))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
 }

@@ -1,36 +1,36 @@
-// What migrating a volume would do, before it does it.
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { migrationPlan, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
+import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
 import { movedSpec } from './moveService.ts'
-import { placeOf } from './sharePlace.ts'
+import { getVolumeLocation } from './volumeLocation.ts'
 
-/** Errors: those of `migrationPlan`. */
-export async function previewMigration(action: MigrateAction, asked: Asked): Promise<PreviewBody> {
-  const { engine, tools, signal } = asked
-  const state = await tools.picture(signal)
+/** Throws the same errors as `planMigration`. */
+export async function previewMigration(action: MigrateAction, context: ActionContext): Promise<PreviewBody> {
+  const { engine, tools, signal } = context
+  const state = await tools.clusterState(signal)
   const { volume, name } = action
-  const plan = await migrationPlan(engine, state, action, tools, signal)
-  const { scene, services, copies, stops, goOn } = plan
+  const plan = await planMigration(engine, state, action, tools, signal)
+  const { usage: details, services, copies, stops, keepRunning } = plan
   const names = services.map((service) => service.name)
   const tasks = [...state.services.values()]
     .filter(({ id }) => services.some((service) => service.id === id))
     .reduce((sum, { running }) => sum + running, 0)
-  const holding = scene.held.map(({ node }) => node.hostname)
-  const isRemoved = action.removeOld && holding.length > 0
-  /** Those whose files go with the volume: a share’s stay on its server. */
-  const own = scene.held.filter((each) => placeOf(each) === null)
-  const isThere = Object.keys(action.options).length === 0 && Object.keys(plan.wish.options).length > 0
+  const hostnames = details.instances.map(({ node }) => node.hostname)
+  const isRemoved = action.removeOld && hostnames.length > 0
+  /** Removing these volumes deletes their files, whereas a share's files stay on its server. */
+  const local = details.instances.filter((each) => getVolumeLocation(each) === null)
+  const alreadyExists =
+    Object.keys(action.options).length === 0 && Object.keys(plan.newVolume.options).length > 0
   const address = shareAddress(action.options)
-  const made = `${name} is made with the new options${address === null ? '' : `, from ${address}`}`
+  const creationText = `${name} is created with the new options${address === null ? '' : `, from ${address}`}`
   const body: PreviewBody = {
     subject: volume,
     title: `Migrate ${volume} to ${name}?`,
-    intro: `${isThere ? `${name} is there already and stays as it is` : made}; what uses ${volume} moves over.`,
+    intro: `${alreadyExists ? `${name} already exists and is not changed` : creationText}. Services that use ${volume} switch to it.`,
     consequences: [
       ...(plan.isShare
         ? [
@@ -46,18 +46,18 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
         : [
             consequence(
               'warn',
-              `${listed(stops.map((each) => each.name))} ${stops.length === 1 ? 'is' : 'are'} stopped until the copy is done.`,
-              'So nothing is written meanwhile.',
+              `${formatList(stops.map((each) => each.name))} ${stops.length === 1 ? 'is' : 'are'} stopped until the copy is done.`,
+              'This prevents writes during the copy.',
             ),
           ]),
-      ...whatIsCopied(plan, action),
-      ...(goOn.length === 0
+      ...describeCopies(plan, action),
+      ...(keepRunning.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${listed(goOn)} ${goOn.length === 1 ? 'goes' : 'go'} on writing during the copy.`,
-              'What is written after the copy has begun may be missing in the new one, and the copy cannot be verified.',
+              `${formatList(keepRunning)} ${keepRunning.length === 1 ? 'keeps' : 'keep'} writing during the copy.`,
+              'Data written after the copy starts may be missing from the new volume, and the copy cannot be verified.',
             ),
           ]),
       ...(services.length === 0
@@ -65,25 +65,25 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
         : [
             consequence(
               'busy',
-              `${counted(services.length, 'service')} ${services.length === 1 ? 'moves' : 'move'}, one after the other: ${listed(names)}.`,
+              `${pluralize(services.length, 'service')} ${services.length === 1 ? 'switches' : 'switch one by one'} to the new volume: ${formatList(names)}.`,
               tasks === 0
                 ? ''
-                : `${counted(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, as each service’s update settings say.`,
+                : `${pluralize(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, according to each service’s update settings.`,
             ),
           ]),
       isRemoved
         ? consequence(
-            own.length === 0 ? 'warn' : 'bad',
-            `${volume} is removed from ${listed(holding)} at the end.`,
-            own.length === 0
-              ? 'With the ended containers that hold it. Its files stay where they lie.'
-              : 'With what is in it, and the ended containers that hold it.',
+            local.length === 0 ? 'warn' : 'bad',
+            `${volume} is removed from ${formatList(hostnames)} at the end.`,
+            local.length === 0
+              ? 'Stopped containers that use it are removed too. The files it points to are not deleted.'
+              : 'Its data and the stopped containers that use it are deleted.',
           )
-        : consequence('ok', `${volume} stays, with what is in it.`, 'Remove it once you are sure.'),
-      ...scene.unreached.map(({ node, error }) =>
+        : consequence('ok', `${volume} is kept, with its data.`, 'Remove it once the new volume works.'),
+      ...details.unreachable.map(({ node, error }) =>
         consequence(
           'warn',
-          `${node.hostname} cannot be reached: what it holds is not copied and not removed.`,
+          `${node.hostname} cannot be reached, so its data is neither copied nor removed.`,
           error.message,
         ),
       ),
@@ -98,36 +98,37 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
     ],
     confirm: `Migrate ${volume}`,
     destructive: isRemoved,
-    typedName: isRemoved && own.some((each) => !copies.includes(each) || goOn.length > 0) ? volume : null,
-    note: isRemoved && own.length > 0 ? 'Cannot be undone.' : wayBack(plan, action),
+    typedName:
+      isRemoved && local.some((each) => !copies.includes(each) || keepRunning.length > 0) ? volume : null,
+    note: isRemoved && local.length > 0 ? 'Cannot be undone.' : describeUndo(plan, action),
   }
   const changes = services.map(({ id, spec, move }) => ({
     id,
     specs: [spec, movedSpec(spec, move)] as const,
   }))
-  return withStackFiles(body, asked, action.stackFile, changes, (stack) => [
-    `The file of stack ${stack} still names ${volume}.`,
-    'Change it there too, or its next deploy moves the services back.',
+  return withStackFiles(body, context, action.stackFile, changes, (stack) => [
+    `The file of stack ${stack} still references ${volume}.`,
+    'Update the file too, or the next deploy will move the services back.',
   ])
 }
 
-/** Adds what happens to the stack file of each service that changes. @param stale the warning if a file stays as it is */
+/** Adds the effect on each changed service's stack file. @param stale the warning if a file is not updated */
 export async function withStackFiles(
   body: PreviewBody,
-  asked: Asked,
+  context: ActionContext,
   stackFile: boolean,
   changes: ReadonlyArray<{ readonly id: string; readonly specs: readonly [RawSpec, RawSpec] }>,
   stale: (stack: string) => readonly [string, string],
 ): Promise<PreviewBody> {
   const previews = await Promise.all(
     changes.map(({ id, specs }) =>
-      asked.tools.stackFile.preview(asked, { service: id, stackFile }, specs, body, stale),
+      context.tools.stackFile.preview(context, { service: id, stackFile }, specs, body, stale),
     ),
   )
   const consequences = [body, ...previews].flatMap((each) => each.consequences)
   const files = previews.flatMap((each) => each.stackFile ?? [])
   const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
-  const path = listed([...new Set(files.map((file) => file.path))])
+  const path = formatList([...new Set(files.map((file) => file.path))])
   return {
     ...body,
     consequences: [...new Map(consequences.map((each) => [JSON.stringify(each), each])).values()],
@@ -135,58 +136,63 @@ export async function withStackFiles(
   }
 }
 
-function whatIsCopied(
-  { scene: { held }, copies, inPlace, stops, wish }: MigrationPlan,
+function describeCopies(
+  { usage: { instances }, copies, inPlace, stops, newVolume: request }: MigrationPlan,
   { copy = false, volume, name }: MigrateAction,
 ): Consequence[] {
-  const nodesOf = (volumes: typeof held): string => listed(volumes.map(({ node }) => node.hostname))
-  const left = held.filter((each) => !inPlace.includes(each))
+  const nodesOf = (volumes: typeof instances): string => formatList(volumes.map(({ node }) => node.hostname))
+  const remaining = instances.filter((each) => !inPlace.includes(each))
   return [
     ...(inPlace.length === 0
       ? []
       : [
           consequence(
             'ok',
-            left.length === 0
-              ? 'Both lie in the same place: nothing is copied.'
-              : `On ${nodesOf(inPlace)} both lie in the same place: nothing is copied from there.`,
-            `${name} shows the files that are there.`,
+            remaining.length === 0
+              ? 'Both volumes point to the same location, so nothing is copied.'
+              : `On ${nodesOf(inPlace)}, both volumes point to the same location, so nothing is copied.`,
+            `${name} uses the existing files.`,
           ),
         ]),
     ...copies.map(({ node, holders }) =>
       consequence(
         'busy',
-        `What is in it on ${node.hostname} is copied.`,
-        holders.some(({ running }) => running) && stops.length === 0 ? 'Containers there are using it.' : '',
+        `The data on ${node.hostname} is copied.`,
+        holders.some(({ running }) => running) && stops.length === 0
+          ? 'Running containers on this node are using it.'
+          : '',
       ),
     ),
-    ...(copies.length > 0 && placeOf(wish) !== null
+    ...(copies.length > 0 && getVolumeLocation(request) !== null
       ? [
           consequence(
             'idle',
             `An empty target folder gets the owner and mode of ${volume}.`,
-            'A folder that already holds files keeps its own, so make sure that the services may write to it.',
+            'A folder that already contains files keeps its permissions, so make sure the services can write to it.',
           ),
         ]
       : []),
     ...(copy && copies.length === 0 && inPlace.length === 0
-      ? [consequence('idle', 'Nothing is copied: no node that can be reached has it.')]
+      ? [consequence('idle', 'Nothing is copied: no reachable node has this volume.')]
       : []),
-    ...(copy || left.length === 0
+    ...(copy || remaining.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `Nothing is copied: ${name} begins with what is there already.`,
-            `${nodesOf(left)} ${left.length === 1 ? 'keeps' : 'keep'} the data in ${volume}.`,
+            `Nothing is copied: ${name} starts with whatever it already contains.`,
+            `${nodesOf(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the data in ${volume}.`,
           ),
         ]),
   ]
 }
 
-/** The old name is taken as long as the old volume is there: a copy back to it would be refused. */
-function wayBack({ scene: { held }, inPlace }: MigrationPlan, { volume, name }: MigrateAction): string {
-  return held.length > 0 && inPlace.length === held.length
-    ? 'Can be undone: migrate back to the old options; both show the same files.'
-    : `Can be undone: migrate ${name} back to ${volume} without a copy. What is written meanwhile stays in ${name}.`
+/** Copying back is not possible while the old volume exists, because a copy needs a new volume. */
+function describeUndo(
+  { usage: { instances }, inPlace }: MigrationPlan,
+  { volume, name }: MigrateAction,
+): string {
+  return instances.length > 0 && inPlace.length === instances.length
+    ? 'You can undo this by migrating back to the old options. Both volumes use the same files.'
+    : `You can undo this by migrating ${name} back to ${volume} without copying. Anything written in between stays in ${name}.`
 }

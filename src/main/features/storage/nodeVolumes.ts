@@ -1,15 +1,15 @@
-// The volumes of one engine, and its containers with the volumes and ports that they have.
+// Lists a node's volumes, and its containers with their volumes and ports.
 import { z } from 'zod'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { diskUse } from '../../core/docker/diskUse.ts'
-import { list, listOf, parseRecord, text, whole } from '../../core/docker/fields.ts'
-import { passwordMark } from './passwordMark.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { readDiskUsage } from '../../core/docker/diskUsage.ts'
+import { list, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { passwordFingerprint } from './passwordFingerprint.ts'
 
-const texts = z
+const stringMap = z
   .record(z.string(), z.string())
   .nullish()
   .transform((value) => value ?? {})
@@ -18,8 +18,8 @@ const volumeRecord = z.object({
   Driver: text,
   Mountpoint: text,
   CreatedAt: z.string().nullish(),
-  Labels: texts,
-  Options: texts,
+  Labels: stringMap,
+  Options: stringMap,
   UsageData: z.object({ Size: z.number().nullish() }).nullish(),
   ClusterVolume: z.object({ ID: z.string() }).nullish(),
 })
@@ -30,36 +30,35 @@ const containerRecord = z.object({
   Image: text,
   ImageID: text,
   State: text,
-  Labels: texts,
-  SizeRw: whole,
+  Labels: stringMap,
+  SizeRw: numberOrZero,
   NetworkSettings: z
     .object({ Networks: z.record(z.string(), z.object({ NetworkID: text }).nullable()).nullish() })
     .nullish(),
   Mounts: list(z.object({ Type: text, Name: text, Destination: text })),
-  Ports: list(z.object({ PublicPort: whole, Type: text })),
+  Ports: list(z.object({ PublicPort: numberOrZero, Type: text })),
 })
 
-/** A node's volumes before their node is known. */
 export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
   readonly name: string
-  /** `passwordMark` of its options; it stays in main, as the contract does not name it. */
+  /** A fingerprint of the volume's passwords. It is not in the contract, so it stays in the main process. */
   readonly passwordMark: string
-  /** Of a volume that the swarm keeps (CSI), which every manager lists; null for one of the node. */
+  /** Set for a cluster (CSI) volume, which every manager lists. Null for a node's own volume. */
   readonly clusterId: string | null
 }
 
 export interface EngineContainer {
   readonly id: string
   readonly name: string
-  /** The swarm service whose task it is, or null. */
+  /** Null for a standalone container. */
   readonly service: string | null
   readonly running: boolean
-  /** Ran, and does so no more: not one that was only created, or is paused. */
+  /** Exited or dead. False for a container that is only created or paused. */
   readonly ended: boolean
-  /** As it was asked for, and the id of what that was. */
+  /** The reference that the container was created with. `imageId` is what it resolved to. */
   readonly image: string
   readonly imageId: string
-  /** What it wrote beside its volumes; 0 where sizes were not asked for. */
+  /** The size of the writable layer, or 0 if sizes were not requested. */
   readonly sizeBytes: number
   /** Names and ids of the networks that it is attached to, or will be once it starts. */
   readonly networks: readonly string[]
@@ -67,20 +66,20 @@ export interface EngineContainer {
   readonly volumes: readonly string[]
   /** Paths in the container, by the name of an anonymous volume. Absent if it has none. */
   readonly anonymousTargets?: ReadonlyMap<string, string>
-  /** Published on the machine itself, as in `80/tcp`. */
+  /** Ports that are published on the node, such as `80/tcp`. */
   readonly ports: readonly string[]
 }
 
-/** GET /containers/json?all=true. @throws AppError as askJson */
-export async function engineContainers(
+/** Includes stopped containers. */
+export async function listNodeContainers(
   engine: Engine,
   signal: AbortSignal,
   sizes = false,
 ): Promise<EngineContainer[]> {
   const about = 'the containers'
   const query = { all: true, ...(sizes ? { size: true } : {}) }
-  const answer = await askJson(engine, { path: '/containers/json', query, about }, signal)
-  return listOf(answer, about).map((each) => {
+  const response = await requestJson(engine, { path: '/containers/json', query, about }, signal)
+  return parseList(response, about).map((each) => {
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
     const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
@@ -101,40 +100,39 @@ export async function engineContainers(
         network?.NetworkID ?? '',
       ]),
       volumes: Mounts.flatMap((mount) => (mount.Type === 'volume' && mount.Name !== '' ? [mount.Name] : [])),
-      // One that is only exposed has no port outside.
+      // A port that is only exposed has no public port.
       ports: Ports.flatMap(({ PublicPort, Type }) => (PublicPort === 0 ? [] : [`${PublicPort}/${Type}`])),
     }
   })
 }
 
 /**
- * GET /volumes; with `sizes` GET /system/df, which counts every file.
- * @param containers of the same engine, where they are being asked for already
- * @throws AppError as askJson
+ * @param sizes also measure the volumes, which is slow because Docker scans every file
+ * @param containers lets the caller share a request that it has already started
  */
-export async function engineVolumes(
+export async function listNodeVolumes(
   engine: Engine,
   sizes: boolean,
   signal: AbortSignal,
-  containers: Promise<readonly EngineContainer[]> = engineContainers(engine, signal),
+  containers: Promise<readonly EngineContainer[]> = listNodeContainers(engine, signal),
 ): Promise<EngineVolume[]> {
   const about = 'the volumes'
-  const [volumes, using, counted] = await Promise.all([
-    askJson(engine, { path: '/volumes', about }, signal),
+  const [volumes, allContainers, usage] = await Promise.all([
+    requestJson(engine, { path: '/volumes', about }, signal),
     containers,
-    sizes ? diskUse(engine, ['volume'], signal) : null,
+    sizes ? readDiskUsage(engine, ['volume'], signal) : null,
   ])
-  const users = usersByVolume(using)
+  const users = usersByVolume(allContainers)
   const sizeOf = new Map(
-    parsed(counted?.volumes ?? []).flatMap(({ Name, UsageData }) =>
+    parseVolumes(usage?.volumes ?? []).flatMap(({ Name, UsageData }) =>
       typeof UsageData?.Size === 'number' && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : [],
     ),
   )
-  return parsed(parseRecord(volumesRecord, volumes, about).Volumes).map((each) => ({
+  return parseVolumes(parseRecord(volumesRecord, volumes, about).Volumes).map((each) => ({
     name: each.Name,
     driver: each.Driver === '' ? 'local' : each.Driver,
-    options: maskedOptions(each.Options),
-    passwordMark: passwordMark(each.Options),
+    options: maskOptions(each.Options),
+    passwordMark: passwordFingerprint(each.Options),
     clusterId: each.ClusterVolume?.ID ?? null,
     labels: each.Labels,
     mountpoint: each.Mountpoint,
@@ -148,8 +146,8 @@ export async function engineVolumes(
 const isShare = ({ Driver, Options }: z.infer<typeof volumeRecord>): boolean =>
   ['nfs', 'cifs'].includes(volumeKind(Driver, Options))
 
-const parsed = (answer: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
-  answer.map((each) => parseRecord(volumeRecord, each, 'a volume'))
+const parseVolumes = (response: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
+  response.map((each) => parseRecord(volumeRecord, each, 'a volume'))
 
 function usersByVolume(containers: readonly EngineContainer[]): ReadonlyMap<string, NodeVolume['users']> {
   const users = new Map<string, Array<NodeVolume['users'][number]>>()

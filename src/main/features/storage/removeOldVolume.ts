@@ -1,39 +1,41 @@
-// The last step of a migration on each node: the old volume goes once the last container that had it has ended.
+// The last step of a migration: removes the old volume from a node once its last container has exited.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { insist, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { refuseMounted } from './removeVolumes.ts'
-import { removeVolume } from './volumeVerbs.ts'
+import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { assertNotMounted } from './removeVolumes.ts'
+import { removeVolume } from './volumeApi.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-const tries = 30
-const againMs = 1000
+const MAX_ATTEMPTS = 30
+const RETRY_DELAY_MS = 1000
 
-export const removingOld = (
+export const removeOldVolumeStep = (
   node: { readonly id: string; readonly hostname: string },
   volume: string,
   tools: Pick<ActionTools, 'nodeHost'>,
 ): Step => ({
   title: `Remove ${volume} from ${node.hostname}`,
-  async *take(cluster: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+  async *run(cluster: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     for (let attempt = 1; ; attempt += 1) {
-      // Each time: a stack that is deployed again meanwhile mounts it again, and its next task would find it empty.
-      const look = (engine: Engine, until: AbortSignal) => refuseMounted(engine, [volume], until)
-      if ((yield* insist(cluster, signal, look)) === null) return { state: 'stopped' }
+      // Check on every attempt, because a redeploy could mount the volume again and would then find it empty.
+      const checkUnmounted = (engine: Engine, requestSignal: AbortSignal) =>
+        assertNotMounted(engine, [volume], requestSignal)
+      if ((yield* retryRequest(cluster, signal, checkUnmounted)) === null) return { state: 'stopped' }
       try {
         const host = await tools.nodeHost(node.id, signal)
-        const was = await removeVolume(await host.engine(signal), volume, true, signal)
-        return was
+        const wasRemoved = await removeVolume(await host.engine(signal), volume, true, signal)
+        return wasRemoved
           ? { state: 'done', detail: 'Removed' }
-          : { state: 'skipped', detail: 'It was gone already' }
+          : { state: 'skipped', detail: 'Already removed' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
-        if (!(error instanceof AppError) || error.code !== 'volume.inUse' || attempt === tries) throw error
-        yield { detail: 'Waiting for the last container that has it' }
+        if (!(error instanceof AppError) || error.code !== 'volume.inUse' || attempt === MAX_ATTEMPTS)
+          throw error
+        yield { detail: 'Waiting for the last container to release it' }
       }
-      await pause(againMs, signal)
+      await pause(RETRY_DELAY_MS, signal)
     }
   },
 })

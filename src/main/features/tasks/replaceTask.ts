@@ -1,27 +1,27 @@
-// Replaces one task. Swarm has no request for that: its container is stopped on its node, and Swarm starts another task in
-// the same slot, as its restart policy says.
+// Swarm has no API for replacing a single task. Instead, the container is stopped on its node, and Swarm starts
+// a new task in the same slot according to the restart policy.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import type { Follower } from '../../core/actions/sighting.ts'
-import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
+import type { Follower } from '../../core/actions/follower.ts'
+import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { liveTasks, serviceScene, specFacts, type ServiceScene } from '../services/index.ts'
+import { liveTasks, loadServiceContext, specFacts, type ServiceContext } from '../services/index.ts'
 
-type Wish = ActionOf<'task.replace'>
+type ReplaceAction = ActionOf<'task.replace'>
 
-/** What Swarm does where the spec says nothing; nanoseconds. */
-const usualDelay = 5e9
-const usualGrace = 10e9
+/** Swarm's defaults. */
+const DEFAULT_RESTART_DELAY_NS = 5e9
+const DEFAULT_STOP_GRACE_NS = 10e9
 
 const policySpec = z.object({
   TaskTemplate: z.object({
@@ -30,21 +30,21 @@ const policySpec = z.object({
   }),
 })
 
-interface Chosen {
+interface ReplacementPlan {
   readonly service: Service
   readonly task: Task & { readonly nodeId: string; readonly containerId: string }
   readonly node: string
   readonly container: string
-  /** Seconds that the container has to end by itself; null: it is killed at once. */
+  /** Seconds that the container has to stop gracefully. If null, it is killed immediately. */
   readonly grace: number | null
   readonly delay: number
   readonly maxAttempts: number
 }
 
-/** Errors: `engine.notFound`, `engine.conflict` where it does not run or Swarm would start no other. */
-function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string): Chosen {
-  const named = tasks.filter(({ id, name }) => id === reference || name === reference)
-  const task = named.find(({ phase }) => phase === 'running') ?? named[0]
+/** Errors: `engine.notFound`, `engine.conflict` if the task is not running or Swarm would not replace it. */
+function planReplacement({ service, raw, tasks, nodes }: ServiceContext, reference: string): ReplacementPlan {
+  const matches = tasks.filter(({ id, name }) => id === reference || name === reference)
+  const task = matches.find(({ phase }) => phase === 'running') ?? matches[0]
   if (task === undefined) throw new AppError('engine.notFound', `${service.name} has no task ${reference}.`)
   const { nodeId, containerId } = task
   if (task.phase !== 'running' || nodeId === null || containerId === null)
@@ -59,29 +59,32 @@ function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string)
     task: { ...task, nodeId, containerId },
     node: nodes.get(nodeId)?.hostname ?? nodeId,
     container: containerId.slice(0, 12),
-    // One that ends by itself may end well, and then nothing takes its place.
-    grace: service.restart === 'any' ? Math.ceil((container?.StopGracePeriod ?? usualGrace) / 1e9) : null,
-    delay: Math.round((policy?.Delay ?? usualDelay) / 1e9),
+    // A graceful stop may exit with code 0, and the on-failure policy would then not replace the task.
+    grace:
+      service.restart === 'any'
+        ? Math.ceil((container?.StopGracePeriod ?? DEFAULT_STOP_GRACE_NS) / 1e9)
+        : null,
+    delay: Math.round((policy?.Delay ?? DEFAULT_RESTART_DELAY_NS) / 1e9),
     maxAttempts: policy?.MaxAttempts ?? 0,
   }
 }
 
-const commandsOf = ({ node, container, grace }: Chosen): string[] => [
+const commandsOf = ({ node, container, grace }: ReplacementPlan): string[] => [
   `# on ${node}`,
   shellLine(grace === null ? ['docker', 'kill', container] : ['docker', 'stop', container]),
 ]
 
-export function previewReplacement(scene: ServiceScene, reference: string): PreviewBody {
-  const chosen = choose(scene, reference)
-  const { service, task, node, grace, delay, maxAttempts } = chosen
-  const others = liveTasks(scene.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
+export function previewReplacement(context: ServiceContext, reference: string): PreviewBody {
+  const plan = planReplacement(context, reference)
+  const { service, task, node, grace, delay, maxAttempts } = plan
+  const others = liveTasks(context.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
   const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
   const { localVolumes, hostPaths, written } = service.data
-  const mayMove = !isGlobal && fittingNodes(scene.nodes.values(), service.constraints).length > 1
+  const mayMove = !isGlobal && eligibleNodes(context.nodes.values(), service.constraints).length > 1
   // The data guard keeps a task with a local volume on its node.
   const staysPut = localVolumes.some((volume) => written.includes(volume))
-  const bound = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
-  const startsFirst = specFacts(scene.raw.Spec).update.order === 'start-first'
+  const nodeLocalData = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
+  const startsFirst = specFacts(context.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,
     intro: '',
@@ -90,68 +93,74 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
         'hold',
         `${task.name} stops on ${node}.`,
         grace === null
-          ? `It is killed at once: ${service.name} restarts only tasks that fail.`
-          : `It has ${grace} s to end by itself, then it is killed.`,
+          ? `It is killed immediately, because ${service.name} restarts only tasks that fail.`
+          : `It has ${grace} s to stop gracefully before it is killed.`,
       ),
       consequence(
         'busy',
-        `Swarm starts a new task ${delay === 0 ? 'at once' : `after ${delay} s`}.`,
-        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any node that fits.',
+        `Swarm starts a new task ${delay === 0 ? 'immediately' : `after ${delay} s`}.`,
+        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any eligible node.',
       ),
       others.length === 0
         ? consequence(
             'warn',
             `${service.name} is down until then.`,
-            startsFirst ? 'Restart the service instead: then the new task starts before this one stops.' : '',
+            startsFirst
+              ? 'To avoid downtime, restart the service instead. The new task then starts before this one stops.'
+              : '',
           )
         : consequence(
             'ok',
-            `${others.length} ${others.length === 1 ? 'other task goes' : 'other tasks go'} on.`,
+            `${others.length} ${others.length === 1 ? 'other task keeps' : 'other tasks keep'} running.`,
           ),
-      ...(bound.length > 0
+      ...(nodeLocalData.length > 0
         ? [
             consequence(
               'warn',
-              `The new task finds its data only on ${node}.`,
-              `${listed(bound)} ${bound.length === 1 ? 'is' : 'are'} on that node’s own disk.`,
+              `The task’s data exists only on ${node}.`,
+              `${formatList(nodeLocalData)} ${nodeLocalData.length === 1 ? 'is' : 'are'} on that node’s local disk.`,
             ),
           ]
         : []),
       ...(maxAttempts > 0
         ? [consequence('warn', `It counts as one of ${maxAttempts} restart attempts.`)]
         : []),
-      consequence('idle', 'Files written inside its container are removed. Volumes stay.'),
+      consequence('idle', 'Files written inside its container are removed. Volumes are kept.'),
     ],
     confirm: 'Replace task',
     destructive: false,
     typedName: null,
     note: null,
-    commands: commandsOf(chosen),
+    commands: commandsOf(plan),
   }
 }
 
-function replace(scene: ServiceScene, wish: Wish, tools: Pick<ActionTools, 'nodeHost'>): Accepted {
-  const chosen = choose(scene, wish.task)
-  const { service, task, node } = chosen
-  let now = `${task.name} still runs on ${node}`
+function replace(
+  context: ServiceContext,
+  action: ReplaceAction,
+  tools: Pick<ActionTools, 'nodeHost'>,
+): AcceptedAction {
+  const plan = planReplacement(context, action.task)
+  const { service, task, node } = plan
+  let summary = `${task.name} is still running on ${node}`
   const stop: Step = {
     title: `Stop ${task.name} on ${node}`,
-    take: async function* (_, signal) {
+    run: async function* (_, signal) {
       yield { detail: 'Stopping' }
       const host = await tools.nodeHost(task.nodeId, signal)
-      await stopContainer(await host.engine(signal), chosen, signal)
-      now = `${task.name} was stopped; Swarm replaces it by itself`
+      await stopContainer(await host.engine(signal), plan, signal)
+      summary = `${task.name} was stopped; Swarm replaces it automatically`
       return { state: 'done', detail: 'Stopped' }
     },
   }
   const start: Step = {
     title: 'Start a new task',
-    take: async function* (steps, signal) {
-      const end = yield* watch(steps, signal, successorOf(chosen, steps))
+    run: async function* (steps, signal) {
+      const end = yield* watch(steps, signal, followReplacement(plan, steps))
       if (end === null) return { state: 'stopped' }
       if (end.state === 'superseded') return { state: 'superseded', detail: end.detail }
       if (end.state === 'failed') throw new AppError('engine.failed', end.detail)
-      now = end.detail
+      summary = end.detail
       return { state: 'done', detail: end.detail }
     },
   }
@@ -160,18 +169,18 @@ function replace(scene: ServiceScene, wish: Wish, tools: Pick<ActionTools, 'node
     follow: {
       kind: 'steps',
       run: (steps, signal) =>
-        takeSteps([stop, start], { done: () => now, standing: () => now }, steps, signal),
+        runSteps([stop, start], { done: () => summary, describeState: () => summary }, steps, signal),
     },
     warnings: [],
     undo: null,
-    action: { ...wish, service: service.name, task: task.name },
-    commands: commandsOf(chosen),
+    action: { ...action, service: service.name, task: task.name },
+    commands: commandsOf(plan),
   }
 }
 
 const stopContainer = (
   engine: Parameters<typeof engineRequest>[0],
-  { task, grace }: Chosen,
+  { task, grace }: ReplacementPlan,
   signal: AbortSignal,
 ): Promise<unknown> =>
   engineRequest(
@@ -185,16 +194,16 @@ const stopContainer = (
     signal,
   )
 
-/** So many new ones may fail before it is given up. */
-const mostFailures = 3
+/** The operation fails once this many replacement tasks have failed. */
+const MAX_FAILED_TASKS = 3
 
-function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
+function followReplacement({ service, task }: ReplacementPlan, tools: StepTools): Follower {
   return {
     resume: () => {},
-    look: async (engine, nodes, signal) => {
+    poll: async (engine, nodes, signal) => {
       const names = { service: () => service, nodeName: (id: string) => nodes.get(id)?.hostname }
       const all = await readTasks(engine, { service: [service.id] }, names, signal)
-      const heirs = all
+      const replacements = all
         .filter(
           ({ id, slot, nodeId, createdAt }) =>
             id !== task.id &&
@@ -203,30 +212,39 @@ function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
             createdAt > task.createdAt,
         )
         .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))
-      const [newest] = heirs
-      const failures = heirs.filter(({ phase }) => phase === 'failed')
-      const seen = (how: 'running' | 'converged' | 'failed' | 'superseded', detail: string) => ({
-        state: how,
+      const [newest] = replacements
+      const failures = replacements.filter(({ phase }) => phase === 'failed')
+      const report = (state: 'running' | 'converged' | 'failed' | 'superseded', detail: string) => ({
+        state,
         progress: null,
         detail,
         log: [],
       })
       if (newest === undefined)
         return tools.state().services.has(service.id)
-          ? seen('running', 'Waiting for Swarm')
-          : seen('superseded', 'The service was removed meanwhile')
-      const where = nodes.get(newest.nodeId ?? '')?.hostname
-      if (newest.phase === 'running') return seen('converged', `${newest.name} runs on ${where ?? 'a node'}`)
-      const why = newest.error ?? newest.message
-      if (failures.length >= mostFailures) return seen('failed', `The new tasks fail: ${why}`)
-      return seen('running', `${where === undefined ? 'No node yet' : `On ${where}`}: ${why}`)
+          ? report('running', 'Waiting for Swarm')
+          : report('superseded', 'The service was removed in the meantime')
+      const hostname = nodes.get(newest.nodeId ?? '')?.hostname
+      if (newest.phase === 'running')
+        return report('converged', `${newest.name} is running on ${hostname ?? 'a node'}`)
+      const reason = newest.error ?? newest.message
+      if (failures.length >= MAX_FAILED_TASKS)
+        return report('failed', `The new tasks keep failing: ${reason}`)
+      return report('running', `${hostname === undefined ? 'No node yet' : `On ${hostname}`}: ${reason}`)
     },
   }
 }
 
-export const replaceOne = defineAction<'task.replace'>({
+export const replaceTask = defineAction<'task.replace'>({
   preview: async ({ service, task }, { engine, tools, signal }) =>
-    previewReplacement(await serviceScene(engine, await tools.picture(signal), service, signal), task),
-  run: async (wish, { engine, tools, signal }) =>
-    replace(await serviceScene(engine, await tools.picture(signal), wish.service, signal), wish, tools),
+    previewReplacement(
+      await loadServiceContext(engine, await tools.clusterState(signal), service, signal),
+      task,
+    ),
+  run: async (action, { engine, tools, signal }) =>
+    replace(
+      await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal),
+      action,
+      tools,
+    ),
 })

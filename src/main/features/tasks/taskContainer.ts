@@ -1,14 +1,14 @@
-// Finds the container of a task and the engine that has it: the manager knows the task, its node the container.
+// Looks up a task on a manager, then connects to the Docker Engine on the node that has its container.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { flag, parseRecord } from '../../core/docker/fields.ts'
+import { flag, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
 
-export interface TaskPlaces {
+export interface TaskContainerDeps {
   readonly clusters: {
     engine(id: string, signal: AbortSignal): Promise<Engine>
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
@@ -17,7 +17,7 @@ export interface TaskPlaces {
 }
 
 export interface TaskContainer {
-  /** The task's, as in `shop_api.3`. */
+  /** The task name, such as `shop_api.3`. */
   readonly name: string
   readonly node: string
   readonly id: string
@@ -26,25 +26,25 @@ export interface TaskContainer {
 }
 
 /** GET /tasks/{id}. Errors: `engine.notFound`. */
-export const rawTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
-  askJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
+export const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
+  requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
 
-/** Errors: `engine.notFound`, `engine.conflict` where the task has no container yet, what keeps its node from being reached. */
-export async function taskContainer(
-  { clusters, nodeLinks }: TaskPlaces,
+/** Errors: `engine.notFound`, `engine.conflict` if the task has no container, or the node's connection error. */
+export async function findTaskContainer(
+  { clusters, nodeLinks }: TaskContainerDeps,
   connectionId: string,
   taskId: string,
   signal: AbortSignal,
 ): Promise<TaskContainer & { readonly serviceId: string }> {
   const state = await clusters.get(connectionId).feed.synced(signal)
-  // The picture holds the present tasks only.
+  // The cluster state contains only current tasks.
   const task =
     state.tasks.get(taskId) ??
-    normalizeTask(await rawTask(await clusters.engine(connectionId, signal), taskId, signal), {
+    normalizeTask(await inspectTask(await clusters.engine(connectionId, signal), taskId, signal), {
       service: (id) => state.services.get(id),
       nodeName: (id) => state.nodes.get(id)?.hostname,
     })
-  if (task === null) throw new AppError('engine.notFound', 'This task belongs to no service.')
+  if (task === null) throw new AppError('engine.notFound', 'This task does not belong to a service.')
   const { name, nodeId, containerId, phase } = task
   if (nodeId === null || containerId === null)
     throw new AppError('engine.conflict', `${name} has no container${phase === 'pending' ? ' yet' : ''}.`)
@@ -59,7 +59,7 @@ export async function taskContainer(
   }
 }
 
-const endedContainer = z.object({
+const exitedContainer = z.object({
   State: z.object({
     OOMKilled: flag,
     StartedAt: z.iso.datetime({ offset: true }),
@@ -67,18 +67,18 @@ const endedContainer = z.object({
   }),
 })
 
-/** How the container of an ended task ended: the manager does not know. Errors: as above, `engine.failed`. */
-export async function containerEnd(...of: Parameters<typeof taskContainer>): Promise<{
+/** Only the node has these exit details. Errors: those of `findTaskContainer`, and `engine.failed`. */
+export async function readContainerExit(...args: Parameters<typeof findTaskContainer>): Promise<{
   readonly serviceId: string
   readonly outOfMemory: boolean
-  /** Milliseconds since 1970, by the clock of its node. */
+  /** Unix time in milliseconds, from the node's clock. */
   readonly startedAt: number
   readonly endedAt: number
 }> {
-  const { engine, id, name, serviceId } = await taskContainer(...of)
+  const { engine, id, name, serviceId } = await findTaskContainer(...args)
   const about = `container of ${name}`
-  const raw = await askJson(engine, { path: `/containers/${id}/json`, about }, of[3])
-  const { State: state } = parseRecord(endedContainer, raw, about)
+  const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, args[3])
+  const { State: state } = parseRecord(exitedContainer, raw, about)
   return {
     serviceId,
     outOfMemory: state.OOMKilled,
@@ -87,15 +87,19 @@ export async function containerEnd(...of: Parameters<typeof taskContainer>): Pro
   }
 }
 
-/** What is missing may be the container itself: Swarm removes those of old tasks. Asked only where something is missing. */
-export async function containerGone(
+/** After a not-found error, checks whether the container itself is gone. Swarm removes those of old tasks. */
+export async function explainMissingContainer(
   error: unknown,
   { name, node, id, engine }: TaskContainer,
   signal: AbortSignal,
 ): Promise<unknown> {
   if (!(error instanceof AppError) || error.code !== 'engine.notFound') return error
   try {
-    await askJson(engine, { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' }, signal)
+    await requestJson(
+      engine,
+      { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' },
+      signal,
+    )
     return error
   } catch (thrown) {
     if (!(thrown instanceof AppError) || thrown.code !== 'engine.notFound') return error

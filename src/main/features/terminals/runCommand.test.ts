@@ -1,4 +1,4 @@
-// A connection that breaks under a command is never taken for its end.
+// A lost connection must never be mistaken for the end of a command.
 import { Readable } from 'node:stream'
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
@@ -17,7 +17,7 @@ function fakeEngine(start: () => Promise<Readable>, inspect: () => unknown): Eng
   return { docker: { modem: { dial }, getExec: () => ({ start }) } } as unknown as Engine
 }
 
-const lost = new AppError('link.lost', 'The connection broke.')
+const lost = new AppError('link.lost', 'The connection was lost.')
 const exited = { Running: false, ExitCode: 0 }
 const forgotten = new AppError('engine.notFound', 'No such exec.')
 
@@ -31,7 +31,7 @@ it.each([
   const engine = async () => engines.pop() ?? fakeEngine(start, () => state)
   const end = await runCommand(
     {
-      reach: async () => ({ engine, shell: () => Promise.reject(lost) }),
+      getHost: async () => ({ engine, shell: () => Promise.reject(lost) }),
       container: 'c1',
       command: 'migrate',
       timeoutMs: 600_000,

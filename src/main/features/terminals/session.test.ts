@@ -1,23 +1,27 @@
-// A session with a real shell of this machine, and with one whose link breaks.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { afterAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
-import { machinePlace, type Place, type Pty } from './place.ts'
+import { createNodeBackend, type TerminalBackend, type Pty } from './terminalBackend.ts'
 import { Session } from './session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'session-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
-const events = { changed: () => {}, began: () => {}, over: () => {}, lifetime: new AbortController().signal }
+const events = {
+  changed: () => {},
+  started: () => {},
+  ended: () => {},
+  lifetime: new AbortController().signal,
+}
 const size = { cols: 80, rows: 24 }
 
-/** Follows what it shows. */
+/** Returns a getter for the session's output so far. */
 function watch(session: Session): () => string {
   let text = ''
   void (async () => {
@@ -28,49 +32,52 @@ function watch(session: Session): () => string {
   return () => text
 }
 
-test.runIf(process.platform === 'linux')('a shell with a terminal: size, program, hang up', async () => {
-  const host = openHost(localDeps(folder))(
-    endpoint.parse({ kind: 'local', socket: join(folder, 'none.sock') }),
-    { hops: [] },
-  )
-  const session = new Session('here', size, events)
-  const text = watch(session)
-  void session.start(
-    machinePlace(async () => host),
-    '',
-  )
-  await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }), 10_000)
-  await session.write('stty size\r')
-  await vi.waitFor(() => expect(text()).toContain('24 80'), 10_000)
-  await session.resize({ cols: 100, rows: 30 })
-  await session.write('stty size\r')
-  await vi.waitFor(() => expect(text()).toContain('30 100'), 10_000)
-  expect(await session.program()).toBeNull()
-  await session.write('sleep 987\r')
-  await vi.waitFor(async () => expect(await session.program()).toBe('sleep'), 10_000)
-  const pid = Number(session.shell?.pid)
-  expect(() => process.kill(pid, 0)).not.toThrow()
-  await session.close()
-  await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
-  await host.close()
-})
+test.runIf(process.platform === 'linux')(
+  'resizes a real shell, reports its foreground program and terminates it',
+  async () => {
+    const host = openHost(localDeps(folder))(
+      endpoint.parse({ kind: 'local', socket: join(folder, 'none.sock') }),
+      { hops: [] },
+    )
+    const session = new Session('here', size, events)
+    const text = watch(session)
+    void session.start(
+      createNodeBackend(async () => host),
+      '',
+    )
+    await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }), 10_000)
+    await session.write('stty size\r')
+    await vi.waitFor(() => expect(text()).toContain('24 80'), 10_000)
+    await session.resize({ cols: 100, rows: 30 })
+    await session.write('stty size\r')
+    await vi.waitFor(() => expect(text()).toContain('30 100'), 10_000)
+    expect(await session.program()).toBeNull()
+    await session.write('sleep 987\r')
+    await vi.waitFor(async () => expect(await session.program()).toBe('sleep'), 10_000)
+    const pid = Number(session.shell?.pid)
+    expect(() => process.kill(pid, 0)).not.toThrow()
+    await session.close()
+    await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
+    await host.close()
+  },
+)
 
-const noPlace: Pick<Place, 'program' | 'isBusy' | 'hangUp' | 'afterLoss'> = {
+const stubBackend: Pick<TerminalBackend, 'program' | 'isBusy' | 'hangUp' | 'disconnectHint'> = {
   program: async () => null,
   isBusy: async () => false,
   hangUp: async () => {},
-  afterLoss: 'It goes on there.',
+  disconnectHint: 'The shell keeps running on the node.',
 }
 
-test('tells that its node is silent, keeps its text when the link breaks, and ends the shell left behind once nothing runs in it', async () => {
+test('reports an unresponsive node, keeps the output after a disconnect, and terminates the orphaned shell once it is idle', async () => {
   const broken = Promise.withResolvers<number | null>()
   const stream = new PassThrough()
-  const hangUp = vi.fn<Place['hangUp']>(async () => {})
-  const isBusy = vi.fn<Place['isBusy']>(async () => false).mockResolvedValueOnce(true)
-  const place: Place = {
-    ...noPlace,
+  const hangUp = vi.fn<TerminalBackend['hangUp']>(async () => {})
+  const isBusy = vi.fn<TerminalBackend['isBusy']>(async () => false).mockResolvedValueOnce(true)
+  const backend: TerminalBackend = {
+    ...stubBackend,
     start: async (mark) => {
-      setImmediate(() => stream.write(`\x1b]777;${mark};12;34;/bin/sh;root;;/bin/sh\x07last words`))
+      setImmediate(() => stream.write(`\x1b]777;${mark};12;34;/bin/sh;root;;/bin/sh\x07final output`))
       return { stream, resize: async () => {}, ended: broken.promise, close: () => stream.destroy() }
     },
     isBusy,
@@ -79,20 +86,20 @@ test('tells that its node is silent, keeps its text when the link breaks, and en
   const session = new Session('web.1', size, events)
   const text = watch(session)
   vi.useFakeTimers({ toFake: ['setTimeout'], shouldAdvanceTime: true })
-  const over = session.start(place, '')
+  const finished = session.start(backend, '')
   await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }))
   stream.emit('silent', true)
   expect(session.state).toEqual({ state: 'running', silentSince: expect.any(String) })
   stream.emit('silent', false)
   expect(session.state).toEqual({ state: 'running' })
   stream.end()
-  broken.reject(new AppError('link.lost', 'The link to the node broke.'))
-  await over
+  broken.reject(new AppError('link.lost', 'The connection to the node was lost.'))
+  await finished
   expect(session.state).toMatchObject({
     state: 'failed',
-    error: { code: 'link.lost', hint: 'It goes on there.' },
+    error: { code: 'link.lost', hint: 'The shell keeps running on the node.' },
   })
-  expect(text()).toContain('last words')
+  expect(text()).toContain('final output')
   await vi.advanceTimersByTimeAsync(3_000)
   expect(isBusy).toHaveBeenCalledOnce()
   expect(hangUp).not.toHaveBeenCalled()
@@ -101,43 +108,43 @@ test('tells that its node is silent, keeps its text when the link breaks, and en
   expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12', since: '34' }), expect.anything())
 })
 
-test('gives a shell what was typed while it started, and a later one nothing that was meant for one that failed', async () => {
+test('buffers input during startup and discards it if the start fails', async () => {
   const stream = new PassThrough()
   let isReachable = false
   const start = async (): Promise<Pty> => {
     await new Promise((resolve) => setImmediate(resolve))
-    if (!isReachable) throw new AppError('link.lost', 'The link to the node broke.')
+    if (!isReachable) throw new AppError('link.lost', 'The connection to the node was lost.')
     return { stream, resize: async () => {}, ended: Promise.resolve(0), close: () => stream.destroy() }
   }
-  const place: Place = { ...noPlace, start }
+  const backend: TerminalBackend = { ...stubBackend, start }
   const session = new Session('web.1', size, events)
   const text = watch(session)
-  const failed = session.start(place, '')
+  const failed = session.start(backend, '')
   await session.write('rm -r data\r')
   await failed
   isReachable = true
-  void session.start(place, '')
+  void session.start(backend, '')
   for (const key of 'date') await session.write(key)
-  // The stream gives back what it gets.
+  // The fake stream echoes its input.
   await vi.waitFor(() => expect(text()).toContain('date'))
   expect(text()).not.toContain('rm')
   await session.close()
 })
 
-test('ends a shell that was closed before it said which it is', async () => {
+test('terminates a shell that was closed before its handshake', async () => {
   const stream = new PassThrough()
   let mark = ''
-  const hangUp = vi.fn<Place['hangUp']>(async () => {})
+  const hangUp = vi.fn<TerminalBackend['hangUp']>(async () => {})
   const start = async (given: string): Promise<Pty> => {
     mark = given
     return { stream, resize: async () => {}, ended: new Promise(() => {}), close: () => stream.destroy() }
   }
   const session = new Session('web.1', size, events)
-  void session.start({ ...noPlace, start, hangUp }, '')
+  void session.start({ ...stubBackend, start, hangUp }, '')
   await vi.waitFor(() => expect(stream.listenerCount('data')).toBe(1))
   const closed = session.close()
   expect(session.state).toEqual({ state: 'ended', code: null })
-  stream.write(`\x1b]${shellIntroduction};${mark};12;34;ash;root;/dev/pts/0;ash\x07`)
+  stream.write(`\x1b]${SHELL_HANDSHAKE_OSC};${mark};12;34;ash;root;/dev/pts/0;ash\x07`)
   await closed
   expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12' }), expect.anything())
   expect(session.state).toEqual({ state: 'ended', code: null })

@@ -1,4 +1,4 @@
-// Apps over REST: which action each route makes of a script's body.
+// Tests how each app route converts its request body to an action.
 import { afterEach, expect, it } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -13,30 +13,30 @@ const shop = {
   versions: [{ image: 'shop@sha256:1', commit: '74a2f1c03b9e' }],
   url: 'https://shop.example',
 }
-const found = {
+const detected = {
   plan: { type: 'nodejs', port: 3000, dockerfile: 'FROM node:24' },
   commit: 'b09e3d4a7f15',
   subject: 'Recommendations',
   context: 'held',
 }
 
-/** Why the action is refused when it is run. */
-let refusal: AppError | null = null
+/** If set, running the action throws this error. */
+let runError: AppError | null = null
 afterEach(() => {
-  refusal = null
+  runError = null
 })
 
-const asked: Record<'looks' | 'lookUps', unknown[]> = { looks: [], lookUps: [] }
+const calls: Record<'looks' | 'lookUps', unknown[]> = { looks: [], lookUps: [] }
 
-/** The action that the route runs. */
+/** Calls a route and returns the action that it ran. */
 async function actionOf(
   method: string,
   path: string,
   body: Readonly<Record<string, unknown>>,
 ): Promise<unknown> {
   let action: unknown
-  asked.looks = []
-  asked.lookUps = []
+  calls.looks = []
+  calls.lookUps = []
   const operation = sampleOperation({ state: 'converged' })
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
@@ -44,14 +44,14 @@ async function actionOf(
     apps: {
       list: async () => [shop],
       look: async (input: unknown) => {
-        asked.looks.push(input)
-        return found
+        calls.looks.push(input)
+        return detected
       },
-      lookUp: async (input: unknown) => void asked.lookUps.push(input),
+      lookUp: async (input: unknown) => void calls.lookUps.push(input),
     },
     actions: {
       run: async (input: { readonly action: unknown }) => {
-        if (refusal !== null) throw refusal
+        if (runError !== null) throw runError
         ;({ action } = input)
         return operation
       },
@@ -65,7 +65,7 @@ async function actionOf(
   return action
 }
 
-it('POST /create deploys what the repository holds, with what the script asks for', async () => {
+it('POST /create deploys the repository with the requested options', async () => {
   const body = {
     app_name: 'my-app',
     github_url: 'https://git.example/my-app',
@@ -81,7 +81,7 @@ it('POST /create deploys what the repository holds, with what the script asks fo
     kind: 'app.deploy',
     app: 'my-app',
     context: 'held',
-    commit: found.commit,
+    commit: detected.commit,
     dockerfile: 'FROM node:24',
     port: 3000,
     autoDeploy: true,
@@ -117,14 +117,17 @@ it.each([
   expect(await actionOf(method, path, body)).toMatchObject(action)
 })
 
-it('POST /api/apps/NAME/deploy builds the commit that is named, and stays on the branch', async () => {
+it('POST /api/apps/NAME/deploy builds the given commit and keeps the branch', async () => {
   const path = '/api/apps/:app/deploy'
-  const action = { kind: 'app.deploy', app: 'shop', source: shop.source, commit: found.commit }
-  expect(await actionOf('POST', path, { commit: found.commit })).toMatchObject(action)
-  expect(asked).toMatchObject({ looks: [{ ...shop.source, ref: found.commit }], lookUps: [{ app: 'shop' }] })
+  const action = { kind: 'app.deploy', app: 'shop', source: shop.source, commit: detected.commit }
+  expect(await actionOf('POST', path, { commit: detected.commit })).toMatchObject(action)
+  expect(calls).toMatchObject({
+    looks: [{ ...shop.source, ref: detected.commit }],
+    lookUps: [{ app: 'shop' }],
+  })
 })
 
-it('refuses what it does not know, and a version that is not there', async () => {
+it('rejects unknown fields and versions', async () => {
   await expect(actionOf('PATCH', '/api/apps/:app', { autodeploy: true })).rejects.toThrow('autodeploy')
   await expect(actionOf('POST', '/api/apps/:app/switch', { commit: 'ffff' })).rejects.toMatchObject({
     field: 'commit',
@@ -137,21 +140,21 @@ it.each([
   ['POST', '/create', { ...create, github_url: '' }, 'github_url'],
   ['PATCH', '/api/apps/:app', { memory_limit: 1 }, 'memory_limit'],
   ['PATCH', '/api/apps/:app', { health_check: 'a\nb' }, 'health_check'],
-])('%s %s with %j is refused at the field as it was written', async (method, path, body, field) => {
+])('rejects %s %s with %j at the REST field name', async (method, path, body, field) => {
   const hint = `Correct the field ${field}.`
   await expect(actionOf(method, path, body)).rejects.toMatchObject({ field, hint })
 })
 
-it('names a field as scripts do where the action is refused later, and where one is misspelt', async () => {
+it('uses REST field names for misspelled fields and for errors from the action', async () => {
   await expect(actionOf('PATCH', '/api/apps/:app', { memory_limt: 1 })).rejects.toMatchObject({
     field: 'memory_limt',
     hint: 'Did you mean memory_limit?',
   })
-  refusal = new AppError('input.invalid', 'node9 is down.', { field: 'buildOn' })
+  runError = new AppError('input.invalid', 'node9 is down.', { field: 'buildOn' })
   await expect(actionOf('PATCH', '/api/apps/:app', { build_on: 'node9' })).rejects.toMatchObject({
     field: 'build_on',
   })
-  refusal = new AppError('input.invalid', 'There is no such branch.', { field: 'ref' })
+  runError = new AppError('input.invalid', 'There is no such branch.', { field: 'ref' })
   await expect(actionOf('POST', '/create', { ...create, branch: 'x' })).rejects.toMatchObject({
     field: 'branch',
   })

@@ -1,4 +1,4 @@
-// The envelope of every REST answer, and the HTTP status of every error code. Scripts rest on both.
+// The envelope of REST responses and the HTTP status of each error code. Users' scripts depend on both.
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
@@ -6,7 +6,7 @@ import type { Json } from '../../../shared/util/json.ts'
 
 export type RestResponse =
   | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }
-  | { readonly kind: 'text'; readonly pieces: AsyncIterable<string> }
+  | { readonly kind: 'text'; readonly chunks: AsyncIterable<string> }
 
 /** @param extra fields to add at the top level of the response, next to `data` */
 export const data = (value: unknown, extra?: Json): RestResponse => ({
@@ -15,11 +15,11 @@ export const data = (value: unknown, extra?: Json): RestResponse => ({
   ...(extra && { extra }),
 })
 
-/** What keeps a machine or its engine from being reached is never the caller's: 502. */
-type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
+/** Failures to reach a host or Docker are not the caller's fault, so they all map to 502. */
+type ConnectionErrorCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
 
-/** Every other code has its own, so that none is forgotten. */
-const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
+/** Exhaustive, so that a new error code does not compile without a status. */
+const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>> = {
   'input.invalid': 400,
   'connection.ambiguous': 400,
   'engine.invalid': 400,
@@ -65,7 +65,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'setup.running': 409,
   'setup.notReady': 409,
   'backup.damaged': 409,
-  // What was asked for is right: the machines, the swarm or others that were asked did not do their part.
+  // The request was valid, but a node, the swarm or an external service failed.
   'connection.notConnected': 502,
   'link.lost': 502,
   'swarm.noQuorum': 502,
@@ -90,17 +90,18 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   internal: 500,
   'desktop.failed': 500,
   'store.failed': 500,
-  // The program is ending, or its link to the caller broke: another try may be answered.
+  // Swarmdeck is shutting down or lost its connection to the caller. A retry may succeed.
   cancelled: 503,
   'rpc.disconnected': 503,
   timeout: 504,
 }
 
-const isWayCode = (code: ErrorCode): code is WayCode => /^(?:ssh|docker|tls)\./.test(code)
+const isConnectionErrorCode = (code: ErrorCode): code is ConnectionErrorCode =>
+  /^(?:ssh|docker|tls)\./.test(code)
 
-export const statusOf = (code: ErrorCode): number => (isWayCode(code) ? 502 : statuses[code])
+export const statusOf = (code: ErrorCode): number => (isConnectionErrorCode(code) ? 502 : statuses[code])
 
-/** `{"success":true,"data":…,"count":n}`, count on lists. */
+/** Sends `{"success":true,"data":…}`, with `count` for lists. */
 export async function sendData(
   response: ServerResponse,
   status: number,
@@ -108,26 +109,26 @@ export async function sendData(
   extra: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
   if (!Array.isArray(data)) sendJson(response, status, { success: true, data: data ?? null, ...extra })
-  else if (data.length <= portion)
+  else if (data.length <= ITEMS_PER_CHUNK)
     sendJson(response, status, { success: true, data, count: data.length, ...extra })
-  else await sendPieces(response, status, json, listPieces(data, extra))
+  else await sendChunks(response, status, JSON_TYPE, toJsonChunks(data, extra))
 }
 
-/** Items of a list that are written at once: ten thousand services are 10 MB, which are never held as a whole. */
-const portion = 100
+/** Long lists are streamed so that their JSON is never all in memory: 10,000 services take 10 MB. */
+const ITEMS_PER_CHUNK = 100
 
-async function* listPieces(items: readonly unknown[], extra: object): AsyncGenerator<string> {
-  for (let from = 0; from < items.length; from += portion) {
+async function* toJsonChunks(items: readonly unknown[], extra: object): AsyncGenerator<string> {
+  for (let from = 0; from < items.length; from += ITEMS_PER_CHUNK) {
     yield (
       (from === 0 ? '{"success":true,"data":[' : ',') +
-      JSON.stringify(items.slice(from, from + portion)).slice(1, -1)
+      JSON.stringify(items.slice(from, from + ITEMS_PER_CHUNK)).slice(1, -1)
     )
     await setImmediate()
   }
   yield `],${JSON.stringify({ count: items.length, ...extra }).slice(1)}\n`
 }
 
-/** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` where the error has them. */
+/** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` if the error has them. */
 export function sendError(
   response: ServerResponse,
   error: AppError & { readonly data?: unknown },
@@ -145,7 +146,7 @@ export function sendError(
   sendJson(response, status, body)
 }
 
-const json = 'application/json'
+const JSON_TYPE = 'application/json'
 const headersOf = (type: string): Record<string, string> => ({
   'content-type': `${type}; charset=utf-8`,
   'cache-control': 'no-store',
@@ -158,29 +159,29 @@ function sendJson(response: ServerResponse, status: number, body: object): void 
     return
   }
   const text = `${JSON.stringify(body)}\n`
-  response.writeHead(status, { ...headersOf(json), 'content-length': Buffer.byteLength(text) }).end(text)
+  response.writeHead(status, { ...headersOf(JSON_TYPE), 'content-length': Buffer.byteLength(text) }).end(text)
 }
 
-export const sendText = (response: ServerResponse, pieces: AsyncIterable<string>): Promise<void> =>
-  sendPieces(response, 200, 'text/plain', pieces)
+export const sendText = (response: ServerResponse, chunks: AsyncIterable<string>): Promise<void> =>
+  sendChunks(response, 200, 'text/plain', chunks)
 
 /**
- * Sends pieces of text as they come. The first one is awaited before the headers, so that a failure to begin is still a
- * proper error; a failure later ends the text with a line that says so and breaks the transfer off.
+ * Streams chunks as they arrive. The headers wait for the first chunk, so that an early failure still gets a
+ * normal error response. After a later failure, the caller appends an error line and closes the connection.
  */
-async function sendPieces(
+async function sendChunks(
   response: ServerResponse,
   status: number,
   type: string,
-  pieces: AsyncIterable<string>,
+  chunks: AsyncIterable<string>,
 ): Promise<void> {
-  const iterator = pieces[Symbol.asyncIterator]()
+  const iterator = chunks[Symbol.asyncIterator]()
   try {
     let next = await iterator.next()
     response.writeHead(status, headersOf(type))
     response.flushHeaders()
     while (next.done !== true && !response.destroyed) {
-      if (!response.write(next.value)) await drained(response)
+      if (!response.write(next.value)) await waitForDrain(response)
       next = await iterator.next()
     }
     response.end()
@@ -189,7 +190,7 @@ async function sendPieces(
   }
 }
 
-function drained(response: ServerResponse): Promise<void> {
+function waitForDrain(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       response.off('drain', done)

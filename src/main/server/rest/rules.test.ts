@@ -6,7 +6,7 @@ import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 let app: TestApp
 let host: WebHost
@@ -28,13 +28,13 @@ afterAll(async () => {
 })
 
 const restart = (service: string) => [{ kind: 'service.restart', service }]
-/** Fails at once, because there is no such node. */
+/** Fails immediately, because there is no such node. */
 const failing = [{ kind: 'node.availability', node: 'nosuch', availability: 'active' }]
 
 function apiFor(token?: string) {
   const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
   const request = (method: string, path: string, body?: object) =>
-    askHost(host, method, `/api/automation${path}`, body, headers)
+    sendRequest(host, method, `/api/automation${path}`, body, headers)
   const add = async (fields: object = {}): Promise<string> => {
     const rule = { name: 'Test', schedule: '0 0 1 1 *', actions: restart('shop_web'), ...fields }
     const { json } = await request('POST', '', rule)
@@ -61,7 +61,7 @@ describe('validation', () => {
     })
   })
 
-  it('refuses a service that does not exist, except in a rule that moves here', async () => {
+  it('rejects a service that does not exist, except in a transferred rule', async () => {
     const rule = { name: 'x', actions: [...restart('shop_web'), ...restart('nosuch')] }
     expect(await request('POST', '', { ...rule, schedule: 'hourly' })).toMatchObject(
       invalidAt('actions.1.service'),
@@ -94,7 +94,7 @@ describe('validation', () => {
     ['GET', '/nosuch/runs'],
     ['DELETE', '/nosuch'],
     ['POST', '/nosuch/run'],
-  ])('answers %s %s with 404', async (method, path) => {
+  ])('responds to %s %s with 404', async (method, path) => {
     expect(await request(method, path)).toMatchObject({ status: 404, json: { code: 'engine.notFound' } })
   })
 })
@@ -147,7 +147,7 @@ it('POST adds a load rule', async () => {
 })
 
 describe('running a rule with ?wait', () => {
-  it('answers 502 with the run if it fails', async () => {
+  it('returns 502 with the run if it fails', async () => {
     const rule = await add({ actions: failing })
     const run = { outcome: 'failed', code: 'actionFailed', trigger: 'manual' }
     expect(await request('POST', `${rule}/run?wait=30`)).toMatchObject({
@@ -169,7 +169,7 @@ describe('running a rule with ?wait', () => {
     expect(await request('GET', `/${id}`)).toMatchObject({ status: 404 })
   })
 
-  it('answers 504 if the run takes longer', async () => {
+  it('returns 504 if the run takes longer', async () => {
     expect(await request('POST', `${await add()}/run?wait=0.001`)).toMatchObject({
       status: 504,
       json: { data: { outcome: 'running' } },
@@ -185,7 +185,9 @@ describe('tokens', () => {
     await request('PATCH', takenOver, { on: true })
     const owned = [created, edited].map((path) => ({ id: path.slice(1) }))
     expect((await admin.people.list()).find(({ name }) => name === 'mia')?.rules).toMatchObject(owned)
-    expect(await askHost(host, 'DELETE', '/api/people/mia')).toMatchObject(withData({ disabledRules: owned }))
+    expect(await sendRequest(host, 'DELETE', '/api/people/mia')).toMatchObject(
+      withData({ disabledRules: owned }),
+    )
     expect(await admin.actions.audit({ limit: 20 })).toContainEqual(
       expect.objectContaining({ who: 'ada', what: 'rule.change', target: 'Edited' }),
     )

@@ -1,4 +1,4 @@
-// Stacks over REST: what the routes make of a script's body, and what their answers say.
+// Tests how the stack routes convert request bodies and what they return.
 import { homedir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -8,7 +8,7 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { statusOf, type RestResponse } from './response.ts'
 import { routes } from './routes.ts'
 
-const begun = sampleOperation({
+const started = sampleOperation({
   id: 'op1',
   connectionId: 'only',
   action: { kind: 'stack.deploy', stack: 'shop', plan: 'plan1' },
@@ -22,44 +22,47 @@ interface Call {
   readonly input: unknown
 }
 
-/** Asks one route with a body; the operation ends as told at its second look. */
-async function ask(
+/** Calls a route. The operation reaches its final state on the second poll. */
+async function callRoute(
   method: string,
   path: string,
   body: Readonly<Record<string, unknown>>,
-  ended: Partial<Operation> = { state: 'converged' },
+  outcome: Partial<Operation> = { state: 'converged' },
   plan: () => unknown = () => ({ id: 'plan1' }),
-): Promise<{ readonly answer: RestResponse; readonly calls: readonly Call[] }> {
+): Promise<{ readonly response: RestResponse; readonly calls: readonly Call[] }> {
   const calls: Call[] = []
-  const note =
+  const stubMethod =
     <T>(name: string, value: () => T) =>
     (input: unknown): Promise<T> => {
       calls.push({ method: name, input })
       return new Promise((resolve) => resolve(value()))
     }
-  let looks = 0
+  let pollCount = 0
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { list: note('connections.list', () => [{ id: 'only' }]) },
-    stacks: { plan: note('stacks.plan', plan) },
+    connections: { list: stubMethod('connections.list', () => [{ id: 'only' }]) },
+    stacks: { plan: stubMethod('stacks.plan', plan) },
     actions: {
-      run: note('actions.run', () => begun),
-      get: note('actions.get', () => (looks++ === 0 ? begun : { ...begun, ...ended })),
+      run: stubMethod('actions.run', () => started),
+      get: stubMethod('actions.get', () => (pollCount++ === 0 ? started : { ...started, ...outcome })),
     },
   } as unknown as Client
   const route = routes.find((each) => each.method === method && each.path === path)
   if (route === undefined) throw new Error(`no route ${method} ${path}`)
-  const answer = await route.run({
+  const response = await route.run({
     client,
     body,
     query: new URLSearchParams(),
     param: () => 'shop',
     signal: new AbortController().signal,
   })
-  return { answer, calls }
+  return { response, calls }
 }
-const deploy = (body: Readonly<Record<string, unknown>>, ended?: Partial<Operation>, plan?: () => unknown) =>
-  ask('POST', '/api/swarm/deploy-stack', body, ended, plan)
+const deploy = (
+  body: Readonly<Record<string, unknown>>,
+  outcome?: Partial<Operation>,
+  plan?: () => unknown,
+) => callRoute('POST', '/api/swarm/deploy-stack', body, outcome, plan)
 const compose = 'services: {web: {image: nginx}}'
 
 describe('POST /api/swarm/deploy-stack', () => {
@@ -69,8 +72,8 @@ describe('POST /api/swarm/deploy-stack', () => {
     expect(statusOf('data.atRisk')).toBe(409)
   })
 
-  it('plans, deploys that plan, and answers how it ended', async () => {
-    const { answer, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
+  it('creates a plan, deploys it and returns the outcome', async () => {
+    const { response, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
     expect(calls.map(({ method }) => method)).toEqual([
       'connections.list',
       'stacks.plan',
@@ -87,10 +90,10 @@ describe('POST /api/swarm/deploy-stack', () => {
         files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }],
         compose: ['docker-compose.yml'],
         env: { TAG: '2', ON: 'true' },
-        // As docker stack deploy: a file .env is at most one of env_file.
+        // As in `docker stack deploy`, .env is read only if env_file names it.
         readsDotEnv: false,
         profiles: [],
-        // As the docker CLI takes a file from its standard input: relative binds begin where it was started.
+        // As when the Docker CLI reads from stdin, relative bind mounts start at the working directory.
         origin: { folder: process.cwd(), home: homedir() },
       },
     })
@@ -98,10 +101,10 @@ describe('POST /api/swarm/deploy-stack', () => {
       connectionId: 'only',
       action: { kind: 'stack.deploy', stack: 'shop', plan: 'plan1' },
     })
-    expect(answer).toMatchObject({ kind: 'data', data: { state: 'converged', plan: { id: 'plan1' } } })
+    expect(response).toMatchObject({ kind: 'data', data: { state: 'converged', plan: { id: 'plan1' } } })
   })
 
-  it('takes variables as a list too, and the file as the JSON that it is', async () => {
+  it('accepts variables as a list and the stack file as a JSON object', async () => {
     const { calls } = await deploy({
       name: 'shop',
       compose: { services: { web: { image: 'nginx' } } },
@@ -119,7 +122,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     expect(unset.calls[1]?.input).toMatchObject({ source: { env: {} } })
   })
 
-  it('takes files as a text a path, or as a list', async () => {
+  it('accepts files as a map from path to text, or as a list', async () => {
     const asObject = await deploy({ name: 'shop', compose, files: { 'a.env': 'A=1' } })
     const asList = await deploy({ name: 'shop', compose, files: [{ path: 'a.env', text: 'A=1' }] })
     expect(asObject.calls[1]).toEqual(asList.calls[1])
@@ -128,7 +131,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     })
   })
 
-  it('takes the services of the profiles that are given, and the file as it is where none are', async () => {
+  it('selects profiles only if they are given', async () => {
     const file = 'services:\n  web: {image: web}\n  mail: {image: mail, profiles: [debug]}\n'
     const sent = async (body: object): Promise<unknown> =>
       (await deploy({ name: 'shop', compose: file, ...body })).calls[1]?.input
@@ -139,19 +142,19 @@ describe('POST /api/swarm/deploy-stack', () => {
     })
   })
 
-  it('answers only the plan to a dry run', async () => {
-    const { answer, calls } = await deploy({ name: 'shop', compose, dryRun: true, prune: true })
-    expect(answer).toEqual({ kind: 'data', data: { id: 'plan1' } })
+  it('returns only the plan for a dry run', async () => {
+    const { response, calls } = await deploy({ name: 'shop', compose, dryRun: true, prune: true })
+    expect(response).toEqual({ kind: 'data', data: { id: 'plan1' } })
     expect(calls.map(({ method }) => method)).not.toContain('actions.run')
   })
 
-  it('answers after `wait` in any case, with how it stands', async () => {
-    const { answer, calls } = await deploy({ name: 'shop', compose, wait: 0 })
-    expect(answer).toMatchObject({ data: { state: 'running' } })
+  it('returns the current state immediately if `wait` is 0', async () => {
+    const { response, calls } = await deploy({ name: 'shop', compose, wait: 0 })
+    expect(response).toMatchObject({ data: { state: 'running' } })
     expect(calls.map(({ method }) => method)).not.toContain('actions.get')
   })
 
-  it('is an error where tasks do not run, with the operation and its plan, and where something was refused', async () => {
+  it('fails with the operation and its plan if tasks fail, and passes on Docker errors', async () => {
     await expect(
       deploy({ name: 'shop', compose }, { state: 'failed', detail: 'web keeps failing' }),
     ).rejects.toMatchObject({
@@ -169,7 +172,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     })
   })
 
-  it('passes on what is wrong with the file, as a 400 with every problem', async () => {
+  it('reports an invalid file as a 400 with all problems', async () => {
     const refused = deploy({ name: 'shop', compose: '{' }, undefined, () => {
       throw new AppError('compose.invalid', 'The file ends too early.', { details: { problems: [{}] } })
     })
@@ -186,27 +189,27 @@ describe('POST /api/swarm/deploy-stack', () => {
     ['files', { name: 'shop', compose, files: { 'docker-compose.yml': 'again' } }],
     ['env', { name: 'shop', compose, env: 'TAG=2' }],
     ['dryrun', { name: 'shop', compose, dryrun: true }],
-  ])('refuses a body whose %s is not right', async (field, body) => {
+  ])('rejects a body with an invalid %s', async (field, body) => {
     await expect(deploy(body)).rejects.toMatchObject({ code: 'input.invalid', field })
   })
 })
 
 describe('DELETE /api/swarm/stacks/NAME', () => {
-  const remove = (ended: Partial<Operation>, body = {}) =>
-    ask('DELETE', '/api/swarm/stacks/:stack', body, ended)
+  const remove = (outcome: Partial<Operation>, body = {}) =>
+    callRoute('DELETE', '/api/swarm/stacks/:stack', body, outcome)
 
-  it('answers when it is gone', async () => {
-    const { answer, calls } = await remove(
+  it('responds when the stack has been removed', async () => {
+    const { response, calls } = await remove(
       { state: 'converged' },
       { volumes: [{ node: 'n1', name: 'shop_data' }] },
     )
-    expect(answer).toMatchObject({ data: { state: 'converged' } })
+    expect(response).toMatchObject({ data: { state: 'converged' } })
     expect(calls[1]?.input).toMatchObject({
       action: { kind: 'stack.remove', stack: 'shop', volumes: [{ node: 'n1', name: 'shop_data' }] },
     })
   })
 
-  it('says what kept it from going', async () => {
+  it('reports why the removal failed', async () => {
     const error = new AppError('engine.invalid', 'network shop_front is in use.').toData()
     await expect(remove({ state: 'failed', error })).rejects.toMatchObject({ message: error.message })
     await expect(remove({ state: 'stopped', detail: 'Stopped' })).rejects.toMatchObject({

@@ -1,37 +1,36 @@
-// A button that opens an action's dialog, disabled with the reason where nothing can be changed.
+// A button that opens an action's dialog. If the action is not possible, it is disabled and shows the reason.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useAct } from './useAct.tsx'
-import { neededFor, useBlocked } from './useBlocked.ts'
+import { useActionDialog } from './useActionDialog.tsx'
+import { getRequiredAccess, useBlocked } from './useBlocked.ts'
 
 export interface ActionButtonProps {
   readonly action: ActionInput | readonly ActionInput[]
   readonly icon?: ReactNode
   readonly children: ReactNode
   readonly color?: 'red'
-  /** Why this object does not allow it, besides the cluster's own reasons; null: it does. */
-  readonly unfit?: string | null
+  /** A reason specific to this object. Cluster-wide reasons are checked automatically. */
+  readonly disabledReason?: string | null
   readonly size?: 'xs' | 'sm'
-  /** The one button of a view that stands out. */
+  /** Use for at most one button per view. */
   readonly isPrimary?: boolean
 }
 
-/** A bordered button, or a filled one. */
 export function ActionButton({
   action,
   icon,
   children,
   color,
-  unfit = null,
+  disabledReason = null,
   size = 'sm',
   isPrimary = false,
 }: ActionButtonProps) {
-  const act = useAct()
-  const blocked = useBlocked(neededFor([action].flat()))
+  const act = useActionDialog()
+  const blocked = useBlocked(getRequiredAccess([action].flat()))
   return (
-    <DisabledReason reason={blocked ?? unfit}>
+    <DisabledReason reason={blocked ?? disabledReason}>
       <Button
         variant={isPrimary ? 'filled' : 'default'}
         size={size}

@@ -1,4 +1,4 @@
-// What all dialogs of actions share: the preview in words, the run, and its refusal with what to do about it.
+// The form that all action dialogs share. It shows the preview, runs the action and shows any error.
 import { Button } from '@mantine/core'
 import { useQueries } from '@tanstack/react-query'
 import { useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
@@ -11,12 +11,12 @@ import type { ClusterStore } from '../../api/clusterStore.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { useLater } from '../automation/useLater.tsx'
-import type { WhenTyped } from '../automation/useWhen.ts'
-import { WhenChoice } from '../automation/WhenFields.tsx'
-import { provisionalTitle, targetOf, mergePreviews } from './actionWords.ts'
+import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
+import type { TriggerValues } from '../automation/useTrigger.ts'
+import { TriggerPicker } from '../automation/TriggerFields.tsx'
+import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
 import { DataRiskNotice, unlessDataRisk, useDataConsent } from './DataRiskNotice.tsx'
-import { Unattended } from './Unattended.tsx'
+import { UnattendedNotice } from './UnattendedNotice.tsx'
 import { useDialogBlock } from './useBlocked.ts'
 import { StackFileChoice } from './StackFileChoice.tsx'
 import { withTypedName } from './withTypedName.ts'
@@ -24,29 +24,29 @@ import { withTypedName } from './withTypedName.ts'
 export interface ActionFormProps {
   readonly connectionId: string
   readonly actions: readonly [ActionInput, ...ActionInput[]]
-  /** The actions without their tokens and keys, where they hold any: a secret must not stay in the cache. */
+  /** The actions without tokens and keys. Used as the cache key, which must not contain secrets. */
   readonly keptAs?: readonly [ActionInput, ...ActionInput[]]
   readonly onTitle?: (title: string) => void
   readonly onClose: () => void
-  /** The engine has accepted; closes where left out. */
+  /** Called once Docker has accepted the actions. Default: `onClose`. */
   readonly onAccepted?: (operations: readonly Operation[]) => void
-  /** The button until main has named it. */
+  /** The button label until the preview supplies one. */
   readonly confirm: string
-  /** The title until main has said it; made of the actions where left out. */
+  /** The title until the preview supplies one. By default, it is derived from the actions. */
   readonly provisional?: string
-  /** False while a field is not right or says what is already so: nothing is asked, the button waits. */
-  readonly asked?: boolean | ((isLater: boolean) => boolean)
-  /** True while a tick is missing that the button needs; what would happen is shown all the same. */
+  /** False while a field is invalid or unchanged. There is no preview then, and the button is disabled. */
+  readonly isReady?: boolean | ((isLater: boolean) => boolean)
+  /** True while a required checkbox is unchecked. The preview is still shown. */
   readonly held?: boolean
-  /** True while what is typed has not settled: the last answer stays in sight, the button waits. */
+  /** True while the input is being debounced. The last preview stays visible, and the button waits. */
   readonly settling?: boolean
-  /** Takes the newest state for granted: the user has seen that it changed. */
-  readonly onLookAgain?: () => void
-  /** A function is told what is known and what stands in the way. */
-  readonly children?: ReactNode | ((seen: SeenSoFar) => ReactNode)
-  /** Beneath what was refused: what goes on past it. */
-  readonly afterRefusal?: (refusal: AppErrorData) => ReactNode
-  /** Whether `children` hold the field to focus; they do where left out. */
+  /** Called when the user has seen a conflict. Should adopt the latest state as the new baseline. */
+  readonly onRecheck?: () => void
+  /** A function receives the current preview and error. */
+  readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
+  /** Rendered below the error, to offer a way to proceed. */
+  readonly afterError?: (refusal: AppErrorData) => ReactNode
+  /** Whether `children` contain a field to focus. Default: true if there are children. */
   readonly hasField?: boolean
   /** The actions of a rule, if they differ from those that are previewed and run now. */
   readonly ruleActions?: readonly [ActionInput, ...ActionInput[]]
@@ -54,11 +54,11 @@ export interface ActionFormProps {
   readonly onLater?: (isLater: boolean) => void
 }
 
-export interface SeenSoFar {
+export interface ActionFormState {
   readonly preview: ActionPreview | null
   readonly refusal: AppErrorData | null
-  /** When it is to be done. */
-  readonly kind: WhenTyped['kind']
+  /** When the action should run. */
+  readonly kind: TriggerValues['kind']
 }
 
 export function ActionForm(props: ActionFormProps) {
@@ -69,15 +69,15 @@ export function ActionForm(props: ActionFormProps) {
     onTitle,
     onClose,
     onAccepted = onClose,
-    asked: isAsked = true,
+    isReady = true,
     held = false,
     settling = false,
-    onLookAgain,
+    onRecheck,
     children,
-    afterRefusal,
+    afterError,
     hasField = children !== undefined,
   } = props
-  const later = useLater(connectionId, onClose)
+  const later = useSaveAsRule(connectionId, onClose)
   const { isEditing } = later
   const [changesFile, setChangesFile] = useState(
     !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
@@ -86,46 +86,46 @@ export function ActionForm(props: ActionFormProps) {
     () => [withStackFile(actions, changesFile), withStackFile(keptAs, changesFile)],
     [actions, keptAs, changesFile],
   )
-  const { kind } = later.read.typed
+  const { kind } = later.trigger.values
   const mayRepeatAll = actions.every(mayRepeat)
-  const asked = typeof isAsked === 'boolean' ? isAsked : isAsked(mayRepeatAll && kind !== 'now')
+  const prepared = typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now')
   const {
-    preview: answer,
+    preview: latestPreview,
     isCurrent,
     error,
     retry,
-  } = usePreview(connectionId, wanted, asked && !settling, known)
-  const preview = asked ? answer : null
+  } = usePreview(connectionId, wanted, prepared && !settling, known)
+  const preview = prepared ? latestPreview : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
-  // What asks for a name to be typed wants somebody there.
-  const mayBeLater = mayRepeatAll && (preview?.typedName ?? null) === null
-  const isLater = isEditing || (mayBeLater && kind !== 'now')
+  // An action that needs a typed confirmation cannot run unattended.
+  const canSchedule = mayRepeatAll && (preview?.typedName ?? null) === null
+  const isLater = isEditing || (canSchedule && kind !== 'now')
   const { onLater } = props
   useEffect(() => onLater?.(isLater), [onLater, isLater])
-  // How many there will be is not known yet.
+  // With autoscaling, the replica count is not known in advance.
   const isByLoad = isLater && kind === 'load'
   const title = isByLoad
     ? `Scale ${targetOf(actions[0])} by load`
     : ((isLater ? later.ruleName : null) ?? preview?.title ?? props.provisional ?? provisionalTitle(actions))
   useEffect(() => {
     onTitle?.(title)
-    // The title alone decides; a new callback with the same title changes nothing.
+    // Run only when the title changes, not for a new callback.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
-  const isComing = settling || !isCurrent
+  const isPreviewPending = settling || !isCurrent
   const consent = useDataConsent(preview?.dataRisks, run.error)
   const refusal = unlessDataRisk(run.error) ?? later.error ?? error
-  const lookAgain = () => {
+  const recheck = () => {
     run.reset()
-    onLookAgain?.()
+    onRecheck?.()
     retry()
   }
-  const canLookAgain = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
+  const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
   const content =
     typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
-  // A tick that agrees to what will happen comes after it.
+  // A consent checkbox goes below the consequences that it refers to.
   const isFieldsFirst = hasField && props.held === undefined
   return (
     <ConfirmForm
@@ -154,46 +154,44 @@ export function ActionForm(props: ActionFormProps) {
       waiting={
         // A rule stays editable while its cluster is unreachable, so editing does not wait for the preview.
         isEditing
-          ? held || settling || !asked
+          ? held || settling || !prepared
           : held ||
-            isComing ||
+            isPreviewPending ||
             preview === null ||
             error !== null ||
-            (isLater ? later.read.when === null : consent.isMissing)
+            (isLater ? later.trigger.when === null : consent.isMissing)
       }
-      coming={asked && !held && (isEditing ? settling : isComing && (settling || error === null))}
+      pending={prepared && !held && (isEditing ? settling : isPreviewPending && (settling || error === null))}
       error={refusal}
       {...(run.errorTitle === undefined ? {} : { errorTitle: run.errorTitle })}
       errorAction={
-        canLookAgain ? (
-          <Button size="xs" variant="default" onClick={lookAgain}>
-            Look again
+        canRecheck ? (
+          <Button size="xs" variant="default" onClick={recheck}>
+            Check again
           </Button>
         ) : undefined
       }
-      afterError={refusal === null ? undefined : afterRefusal?.(refusal)}
+      afterError={refusal === null ? undefined : afterError?.(refusal)}
       hasField={hasField}
       fields={isFieldsFirst && content}
     >
       {!isFieldsFirst && content}
       <DataRiskNotice connectionId={connectionId} consent={consent} isRule={isLater} />
-      {mayBeLater && !isEditing && (preview !== null || !asked) && (
-        <WhenChoice
-          read={later.read}
-          scaled={
+      {canSchedule && !isEditing && (preview !== null || !prepared) && (
+        <TriggerPicker
+          trigger={later.trigger}
+          scaleTarget={
             actions.length === 1 && actions[0].kind === 'service.scale'
               ? { connectionId, service: actions[0].service }
               : null
           }
         />
       )}
-      {isLater && <Unattended connectionId={connectionId} risks={preview?.unattended ?? []} />}
+      {isLater && <UnattendedNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
       {preview?.stackFile && (
         <StackFileChoice file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
       )}
-      {preview === null && error === null && asked && (
-        <LoadingRows label="Computing what would happen" rows={2} />
-      )}
+      {preview === null && error === null && prepared && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>
   )
 }
@@ -206,20 +204,20 @@ const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'volume.mount',
 ])
 
-/** Asks for the change in the file of the service's stack, too, where an action can. */
+/** Sets `stackFile` on the actions that can also update the service's stack file. */
 const withStackFile = (
   [first, ...rest]: readonly [ActionInput, ...ActionInput[]],
   stackFile: boolean,
 ): readonly [ActionInput, ...ActionInput[]] => {
-  const asked = (each: ActionInput): ActionInput =>
+  const prepared = (each: ActionInput): ActionInput =>
     CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each
-  return [asked(first), ...rest.map(asked)]
+  return [prepared(first), ...rest.map(prepared)]
 }
 
 export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** As in `media_ftp was refused; 2 of 3 are under way.` Undefined for one action: its error says all. */
+  /** As in `media_ftp was rejected; 2 of 3 are in progress.` Undefined for a single action. */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void
   readonly reset: () => void
@@ -227,14 +225,14 @@ export interface RunActions {
 
 interface RunState {
   readonly busy: boolean
-  /** Of the first ones, which are not run again. */
+  /** The operations of the actions accepted so far. A retry skips those actions. */
   readonly accepted: readonly Operation[]
   readonly error: AppErrorData | null
   readonly errorTitle: string | undefined
 }
 const idle: RunState = { busy: false, accepted: [], error: null, errorTitle: undefined }
 
-/** @param onDone called once the engine has accepted all of them; the operations go on in the tray */
+/** @param onDone called once Docker has accepted all actions. The operations continue in the tray. */
 export function useRunActions(
   connectionId: string,
   onDone: (operations: readonly Operation[]) => void,
@@ -251,7 +249,7 @@ export function useRunActions(
       } catch (error) {
         const title =
           actions.length > 1
-            ? `${targetOf(action)} was refused; ${index} of ${actions.length} are under way.`
+            ? `${targetOf(action)} was rejected; ${index} of ${actions.length} are in progress.`
             : undefined
         setState({ busy: false, accepted, error: errorData(error), errorTitle: title })
         return
@@ -273,22 +271,22 @@ export function useRunActions(
 }
 
 export interface Preview {
-  /** The last known one, so that nothing flickers while a value is typed; null until there is one. */
+  /** The last loaded preview, kept to avoid flicker while typing. Null before the first. */
   readonly preview: ActionPreview | null
-  /** Whether it is that of the present actions. */
+  /** Whether the preview belongs to the current actions. */
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
   readonly retry: () => void
 }
 
-const everyMs = 5_000
-/** A cluster that changes all the time is asked about once in this time. */
-const atMostEveryMs = 1_500
+const REFETCH_INTERVAL_MS = 5_000
+/** Throttles refetches for a cluster that changes constantly. */
+const MIN_REFETCH_MS = 1_500
 
 /**
- * The preview of one action or several as one.
- * @param enabled false while a field holds something that cannot be asked for
- * @param keptAs the same actions without their tokens and keys: what the cache knows the answers by
+ * Loads the previews of the actions and merges them into one.
+ * @param enabled false while a field is invalid
+ * @param keptAs the same actions without tokens and keys, used as the cache key
  */
 export function usePreview(
   connectionId: string,
@@ -303,19 +301,19 @@ export function usePreview(
       queryFn: ({ signal }: { readonly signal: AbortSignal }) =>
         client.actions.preview({ connectionId, action }, { signal }),
       enabled,
-      refetchInterval: everyMs,
+      refetchInterval: REFETCH_INTERVAL_MS,
       staleTime: 0,
       gcTime: 0,
     })),
   })
-  const askAgain = async (): Promise<void> => {
+  const refetch = async (): Promise<void> => {
     await Promise.all(results.map((result) => result.refetch({ cancelRefetch: false })))
   }
-  useEachChange(useLiveCluster(connectionId), enabled, askAgain)
+  useClusterChange(useLiveCluster(connectionId), enabled, refetch)
   const previews = results.flatMap((result) => result.data ?? [])
   const failed = results.find((result) => result.error !== null)
   const signature = previews.map((each) => each.asOf).join()
-  // The answers are told apart by their time, so that the merged one keeps its identity between renders.
+  // Depend on the previews' timestamps, so that the merged preview keeps its identity between renders.
   // oxlint-disable-next-line react/exhaustive-deps
   const merged = useMemo(() => mergePreviews(actions, previews), [actions, signature, previews.length])
   const [last, setLast] = useState<ActionPreview | null>(null)
@@ -324,13 +322,13 @@ export function usePreview(
     preview: merged ?? last,
     isCurrent: merged !== null,
     error: failed === undefined ? null : errorData(failed.error),
-    retry: () => void askAgain(),
+    retry: () => void refetch(),
   }
 }
 
-/** Calls `onChange` after the cluster's objects changed: never while the last call is under way, nor right after it. */
-function useEachChange(store: ClusterStore | null, enabled: boolean, onChange: () => Promise<void>): void {
-  const tell = useEffectEvent(onChange)
+/** Calls `onChange` when the cluster's objects change. Calls are throttled and never overlap. */
+function useClusterChange(store: ClusterStore | null, enabled: boolean, onChange: () => Promise<void>): void {
+  const notify = useEffectEvent(onChange)
   useEffect(() => {
     if (store === null || !enabled) return undefined
     const objects = (): readonly unknown[] => {
@@ -340,20 +338,20 @@ function useEachChange(store: ClusterStore | null, enabled: boolean, onChange: (
     let known = objects()
     let timer: ReturnType<typeof setTimeout> | null = null
     let isOpen = true
-    const look = (): void => {
+    const check = (): void => {
       if (!isOpen || timer !== null || objects().every((each, index) => each === known[index])) return
       timer = setTimeout(() => {
         known = objects()
-        void tell().finally(() => {
+        void notify().finally(() => {
           timer = null
-          look()
+          check()
         })
-      }, atMostEveryMs)
+      }, MIN_REFETCH_MS)
     }
-    const leave = store.subscribe(look)
+    const unsubscribe = store.subscribe(check)
     return () => {
       isOpen = false
-      leave()
+      unsubscribe()
       if (timer !== null) clearTimeout(timer)
     }
   }, [store, enabled])

@@ -7,7 +7,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import { dataRiskDetails, type DataRisk } from '../../../shared/model/dataRisk.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 
 export interface DataConsent {
   readonly risks: readonly DataRisk[]
@@ -19,12 +19,12 @@ export interface DataConsent {
   readonly apply: (action: ActionInput) => ActionInput
 }
 
-/** @param refusal of the last attempt, which may name risks that the preview could not know */
+/** @param refusal the error of the last attempt, which may name risks that the preview could not know */
 export function useDataConsent(
   previewed: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // A refusal is not refreshed like a preview, so the risks that a pin has resolved are dropped from it.
+  // An error is not refreshed like a preview, so the risks that a pin has resolved are dropped from it.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const refused = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
@@ -44,7 +44,7 @@ export function useDataConsent(
   }
 }
 
-/** The notice already shows a `data.atRisk` refusal. */
+/** The notice already shows a `data.atRisk` error. */
 export const unlessDataRisk = (error: AppErrorData | null): AppErrorData | null =>
   error?.code === 'data.atRisk' ? null : error
 
@@ -110,7 +110,7 @@ function PinButton({ connectionId, risk, onPinned }: PinButtonProps) {
         },
       }),
     onSuccess: () => onPinned(risk),
-    onError: tellFailure,
+    onError: notifyError,
   })
   if (pin === undefined) return null
   return (

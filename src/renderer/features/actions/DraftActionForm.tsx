@@ -3,13 +3,13 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm, type ActionFormProps } from './ActionForm.tsx'
-import { unasked } from './unasked.ts'
+import { placeholderAction } from './placeholderAction.ts'
 
 const TYPING_DELAY_MS = 250
 
 export interface DraftActionFormProps extends Omit<
   ActionFormProps,
-  'actions' | 'keptAs' | 'asked' | 'settling'
+  'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
    * Compared by value, and undefined while the fields are invalid. An action that can become a rule must always be
@@ -23,7 +23,7 @@ export interface DraftActionFormProps extends Omit<
 }
 
 export function DraftActionForm({
-  action = unasked,
+  action = placeholderAction,
   isReady = true,
   masked,
   ...props
@@ -39,7 +39,7 @@ export function DraftActionForm({
     <ActionForm
       {...props}
       {...settled}
-      asked={isReady && action !== unasked}
+      isReady={isReady && action !== placeholderAction}
       settling={settled !== current}
     />
   )

@@ -1,19 +1,19 @@
-// What the cluster's health says of the object of a page, with its remedy.
+// Shows a health finding about the page's object, with its remedy.
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'
 import classes from './FindingNotice.module.css'
-import { capital } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']
-  /** Of the node or service; null for what is said of the whole cluster. */
+  /** A node id or service id. Null for a cluster-wide finding. */
   readonly id: string | null
 }
 
 export function FindingNotice({ kind, id }: FindingNoticeProps) {
-  const health = useClusterSelect((picture) => picture.health)
+  const health = useClusterSelect((state) => state.health)
   const all = health === null ? [] : [...health.reasons, ...health.ongoing]
   const finding = all.find((each) => each.kind === kind && (each.link?.id ?? null) === id)
   if (finding === undefined) return null
@@ -22,12 +22,12 @@ export function FindingNotice({ kind, id }: FindingNoticeProps) {
     <div className={classes.notice}>
       <AttentionNotice
         tone="warn"
-        title={link !== null && text.startsWith(link.name) ? text : capital(text)}
+        title={link !== null && text.startsWith(link.name) ? text : capitalize(text)}
         {...(action === null
           ? {}
           : { actions: <ActionButton action={action.action}>{action.label}</ActionButton> })}
       >
-        {because !== null && <p>{capital(because)}.</p>}
+        {because !== null && <p>{capitalize(because)}.</p>}
         {remedy}
       </AttentionNotice>
     </div>

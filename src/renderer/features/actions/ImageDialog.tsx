@@ -1,4 +1,4 @@
-// Another image for a service, or newer ones for several: refused at the field where it is no reference, with what the update will do beneath.
+// Changes the image of one service, or updates the images of several, with a preview of the update.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
@@ -6,11 +6,11 @@ import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
-import { withoutDigest } from '../../../shared/text/words.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { RaiseInstead } from '../databases/RaiseInstead.tsx'
+import { UpgradeButton } from '../databases/UpgradeButton.tsx'
 import { ActionForm } from './ActionForm.tsx'
 import { withoutFrom } from './withoutFrom.ts'
 
@@ -35,7 +35,7 @@ function withDefaults(action: ChangeImage): ChangeImage {
 
 export interface ImageDialogProps {
   readonly connectionId: string
-  /** Of several, each keeps its image: only its tag is looked up again, or goes up. */
+  /** With several services, each keeps its image. Only the tag is resolved again or upgraded. */
   readonly actions: Actions
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
@@ -43,44 +43,47 @@ export interface ImageDialogProps {
 
 export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   const [wanted, setWanted] = useState<Actions>([withDefaults(all[0]), ...all.slice(1).map(withDefaults)])
-  const [asked] = wanted
+  const [primary] = wanted
   const isOne = wanted.length === 1
   // The actions of a saved rule may differ from each other, so only what the user changes applies to all of them.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
-    initial: { image: asked.image, choices: noChoices },
+    initial: { image: primary.image, choices: noChoices },
     validate: (values) => validate(imageField, values),
   })
   const { choices } = form.values
-  const { newest, withRegistryAuth = false } = { ...asked, ...choices }
+  const { newest, withRegistryAuth = false } = { ...primary, ...choices }
   const isByVersion = newest === 'patch' || newest === 'minor'
-  const [settled] = useDebouncedValue(form.data?.image ?? asked.image, 300)
+  const [settled] = useDebouncedValue(form.data?.image ?? primary.image, 300)
   const actions = useMemo<Actions>(() => {
     const [first, ...others] = wanted
     return [{ ...first, image: settled, ...choices }, ...others.map((each) => ({ ...each, ...choices }))]
   }, [wanted, settled, choices])
   const offersVersions = isByVersion || wanted.some(({ image }) => hasVersion.test(withoutDigest(image)))
   const changeTyped = (image: string) => {
-    const isCurrentTag = asked.newest !== undefined && image.trim() === asked.image
+    const isCurrentTag = primary.newest !== undefined && image.trim() === primary.image
     form.set({ image, choices: { ...choices, newest: isCurrentTag ? 'build' : undefined } })
   }
   const chooseVersion = (value: string | null) => {
     const chosen = value === 'build' || value === 'patch' || value === 'minor' ? value : undefined
     // These choices ignore the field, so it must not show another image.
-    form.set({ ...(chosen !== undefined && { image: asked.image }), choices: { ...choices, newest: chosen } })
+    form.set({
+      ...(chosen !== undefined && { image: primary.image }),
+      choices: { ...choices, newest: chosen },
+    })
   }
-  const raiseInstead = (refusal: AppErrorData) => (
-    <RaiseInstead connectionId={common.connectionId} refusal={refusal} onLeave={common.onClose} />
+  const offerUpgrade = (error: AppErrorData) => (
+    <UpgradeButton connectionId={common.connectionId} error={error} onLeave={common.onClose} />
   )
   return (
     <ActionForm
       {...common}
       actions={actions}
-      confirm={isOne ? `Change image of ${asked.service}` : 'Update images'}
-      asked={form.isValid}
+      confirm={isOne ? `Change image of ${primary.service}` : 'Update images'}
+      isReady={form.isValid}
       settling={form.isValid && settled !== form.data?.image}
-      onLookAgain={() => setWanted(withoutFrom(wanted))}
-      afterRefusal={raiseInstead}
+      onRecheck={() => setWanted(withoutFrom(wanted))}
+      afterError={offerUpgrade}
     >
       {isOne && (
         <TextInput
@@ -95,7 +98,7 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
       <Select
         label="Version"
         data={versions.filter(({ value }) =>
-          value === 'exact' ? isOne || asked.newest === undefined : value === 'build' || offersVersions,
+          value === 'exact' ? isOne || primary.newest === undefined : value === 'build' || offersVersions,
         )}
         value={newest ?? 'exact'}
         onChange={chooseVersion}

@@ -1,8 +1,8 @@
-// The question before an action that needs no further value: restart, roll back, remove, drain, labels.
+// Confirms an action that needs no further input, such as restart, remove or drain.
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from './ActionForm.tsx'
-import { provisionalTitle } from './actionWords.ts'
+import { provisionalTitle } from './actionLabels.ts'
 import { withoutFrom } from './withoutFrom.ts'
 
 export interface PreviewDialogProps {
@@ -12,14 +12,14 @@ export interface PreviewDialogProps {
   readonly onClose: () => void
 }
 
-export function PreviewDialog({ actions: asked, ...common }: PreviewDialogProps) {
-  const [actions, setActions] = useState(asked)
+export function PreviewDialog({ actions: initial, ...common }: PreviewDialogProps) {
+  const [actions, setActions] = useState(initial)
   return (
     <ActionForm
       {...common}
       actions={actions}
       confirm={provisionalTitle(actions)}
-      onLookAgain={() => setActions(withoutFrom(actions))}
+      onRecheck={() => setActions(withoutFrom(actions))}
     />
   )
 }

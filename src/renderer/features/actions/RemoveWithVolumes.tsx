@@ -1,10 +1,10 @@
-// Remove a stack or an app: its consequences, and which of its volumes go too. Volumes are offered as their nodes tell of them.
+// Removes a stack or an app, and optionally its volumes. Volumes appear as their nodes respond.
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { isOwnVolume, markIn } from '../../../shared/apps/appPreviews.ts'
-import type { Volume, VolumesReading } from '../../../shared/model/volume.ts'
+import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/cluster.ts'
 import { formatList } from '../../ui/format.ts'
@@ -21,38 +21,39 @@ export interface RemoveWithVolumesProps {
   readonly onClose: () => void
 }
 
-interface Offered {
+interface VolumeOption {
   readonly key: string
   readonly node: string
   readonly hostname: string
   readonly name: string
 }
 
-export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolumesProps) {
+export function RemoveWithVolumes({ action: removal, ...common }: RemoveWithVolumesProps) {
   const { connectionId } = common
   const reading = useVolumes(connectionId)
   const [chosen, setChosen] = useState<readonly string[]>([])
   const service = useLiveCluster(connectionId)
     ?.get()
-    .services.find(({ name }) => name === nameOf(asked))
-  const isPreview = asked.kind === 'app.remove' && markIn(service?.labels ?? {}) !== null
-  // Those that were made for a preview go in any case.
+    .services.find(({ name }) => name === nameOf(removal))
+  const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
+  // A preview environment's own volumes are always removed.
   const offered = useMemo(
-    () => volumesOf(reading, asked).filter(({ name }) => !isPreview || !isOwnVolume(nameOf(asked), name)),
-    [reading, asked, isPreview],
+    () =>
+      volumesOf(reading, removal).filter(({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name)),
+    [reading, removal, isPreview],
   )
   const actions = useMemo<readonly [Remove]>(
     () => [
       {
-        ...asked,
+        ...removal,
         volumes: offered.flatMap(({ key, node, name }) => (chosen.includes(key) ? [{ node, name }] : [])),
       },
     ],
-    [asked, offered, chosen],
+    [removal, offered, chosen],
   )
   const unread = reading?.nodes.filter((node) => node.state === 'failed') ?? []
   return (
-    <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(asked)}`} hasField={false}>
+    <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(removal)}`} hasField={false}>
       {offered.length > 0 && (
         <fieldset className={classes.volumes}>
           <legend>Volumes to remove with their data</legend>
@@ -70,11 +71,12 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
         </fieldset>
       )}
       {reading !== null && !reading.ended && (
-        <p className={typography.note}>Reading the volumes of the nodes.</p>
+        <p className={typography.note}>Loading volumes from the nodes.</p>
       )}
       {unread.length > 0 && (
         <p className={typography.note}>
-          Volumes on {formatList(unread.map((node) => node.hostname))} stay: they could not be read.
+          Volumes on {formatList(unread.map((node) => node.hostname))} could not be listed and will not be
+          removed.
         </p>
       )}
     </ActionForm>
@@ -83,27 +85,27 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
 
 const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
-/** Of an app: those that no other service mounts. */
-function isOwn({ stack, services }: Volume, action: Remove): boolean {
+/** For an app, only volumes that no other service mounts. */
+function belongsToTarget({ stack, services }: Volume, action: Remove): boolean {
   if (action.kind === 'stack.remove') return stack === action.stack
   const { app } = action
   return services.length > 0 && services.every(({ name }) => name === app || name === `${app}-next`)
 }
 
-function volumesOf(reading: VolumesReading | null, action: Remove): readonly Offered[] {
-  const own = reading?.volumes.filter((volume) => isOwn(volume, action)) ?? []
-  return own.flatMap(({ name, on }) =>
+function volumesOf(reading: VolumeInventory | null, action: Remove): readonly VolumeOption[] {
+  const owned = reading?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
+  return owned.flatMap(({ name, on }) =>
     on.map(({ nodeId, hostname }) => ({ key: `${nodeId} ${name}`, node: nodeId, hostname, name })),
   )
 }
 
-/** The volumes of all nodes, as they answer; null until the first does, or where none can be asked. */
-function useVolumes(connectionId: string): VolumesReading | null {
+/** Updates as nodes respond. Null before the first response, or if the request fails. */
+function useVolumes(connectionId: string): VolumeInventory | null {
   const client = useClient()
-  const [reading, setReading] = useState<VolumesReading | null>(null)
+  const [reading, setReading] = useState<VolumeInventory | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    // Removing goes without: then no volume is offered.
+    // On failure, the removal still works, but offers no volumes.
     follow(client, connectionId, stop.signal, setReading).catch(() => {})
     return () => stop.abort()
   }, [client, connectionId])
@@ -114,7 +116,7 @@ async function follow(
   client: Client,
   connectionId: string,
   signal: AbortSignal,
-  onReading: (reading: VolumesReading) => void,
+  onReading: (reading: VolumeInventory) => void,
 ): Promise<void> {
   for await (const next of client.volumes.read({ connectionId }, { signal })) onReading(next)
 }

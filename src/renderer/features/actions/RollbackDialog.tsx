@@ -1,4 +1,4 @@
-// Back to the version before, which the engine kept whole, or to the image of an older one, as far as updates were recorded.
+// Rolls back to the previous spec, which Docker keeps, or to an older image from the activity history.
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -9,7 +9,7 @@ import { keys } from '../../api/queries.ts'
 import { imageParts } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from './ActionForm.tsx'
-import { earlierImages } from './earlierImages.ts'
+import { findEarlierImages } from './earlierImages.ts'
 
 type Rollback = Extract<ActionInput, { readonly kind: 'service.rollback' }>
 
@@ -26,8 +26,8 @@ function versionOf(image: string): string {
   return tag === '' ? `${name}@${digest}` : `${name}:${tag}`
 }
 
-/** More would be history, which the service's page has. */
-const most = 5
+/** The service page has the full history. */
+const MAX_OLDER_IMAGES = 5
 
 export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   const client = useClient()
@@ -41,7 +41,8 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
       client.cluster.events({ connectionId, name: service?.name, limit: 300 }, { signal }),
     enabled: service !== undefined,
   }).data
-  const older = service === undefined ? [] : earlierImages(events ?? [], service.image).slice(0, most)
+  const older =
+    service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
   const [image, setImage] = useState('')
   const [chosen, setChosen] = useState<readonly [ActionInput]>([action])
   const choose = (image: string) => {
@@ -55,9 +56,9 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   return (
     <ActionForm {...common} actions={chosen} confirm="Roll back" hasField={older.length > 0}>
       {older.length > 0 && (
-        <Radio.Group label="Go back to" value={image} onChange={choose}>
+        <Radio.Group label="Roll back to" value={image} onChange={choose}>
           <Stack gap={4} mt={4}>
-            <Radio value="" label="The version before, with all its settings" data-autofocus />
+            <Radio value="" label="The previous version, with all its settings" data-autofocus />
             {older.map((each) => (
               <Radio
                 key={each.image}
@@ -65,7 +66,7 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
                 label={versionOf(each.image)}
                 description={
                   <>
-                    The image only. It ran until <RelativeTime at={each.until} suffix="ago" />.
+                    Changes only the image. It ran until <RelativeTime at={each.until} suffix="ago" />.
                   </>
                 }
               />

@@ -1,4 +1,4 @@
-// Events of the cluster and what was done from here, in one line of time: of all, or of one service.
+// A timeline of cluster events and Swarmdeck actions, for the whole cluster or for one service.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
@@ -10,55 +10,55 @@ import { auditQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Timeline } from './Timeline.tsx'
-import { askedTime, moments, momentsOfService, type TimelineShow } from './timeline.ts'
+import { getLinkedTime, buildTimeline, filterByService, type TimelineFilter } from './timeline.ts'
 import { useEvents } from './useEvents.ts'
 import classes from './Timeline.module.css'
 
-const first = 300
-const most = 1000
+const INITIAL_LIMIT = 300
+const MAX_LIMIT = 1000
 
 export interface ActivityListProps {
   readonly connectionId: string
-  /** Only what changed it: itself, or with its stack. */
+  /** Limits the list to changes of this service or its stack. */
   readonly service?: Pick<Service, 'name' | 'stack'>
-  readonly show?: TimelineShow
-  /** Words that must occur. */
+  readonly show?: TimelineFilter
+  /** Filter text. Every word must match. */
   readonly typed?: string
-  /** In place of an empty list. */
+  /** Shown if the list is empty. */
   readonly empty: ReactNode
 }
 
 export function ActivityList({ connectionId, service, show = 'all', typed = '', empty }: ActivityListProps) {
   const [params] = useSearchParams()
-  const at = askedTime(params)
-  // Marks of charts lead here, however far back.
-  const [limit, setLimit] = useState(at === null ? first : most)
+  const at = getLinkedTime(params)
+  // A chart marker can link to an old change, so load as much as possible.
+  const [limit, setLimit] = useState(at === null ? INITIAL_LIMIT : MAX_LIMIT)
   const { events, error } = useEvents(connectionId, limit, service?.name)
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
   const entries = audit.data
   const shown = useMemo(() => {
-    const all = moments(events ?? [], entries ?? [], show, typed)
-    return service === undefined ? all : momentsOfService(all, service.name, service.stack)
+    const all = buildTimeline(events ?? [], entries ?? [], show, typed)
+    return service === undefined ? all : filterByService(all, service.name, service.stack)
   }, [events, entries, show, typed, service])
   const isLoading = (events === null && error === null) || audit.isPending
-  const isMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < most
+  const hasMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < MAX_LIMIT
   return (
     <>
       {error !== null && events === null && show !== 'deeds' && (
-        <ErrorNotice error={error} title="Events of the cluster could not be read." />
+        <ErrorNotice error={error} title="Could not load the cluster events." />
       )}
       {audit.isError && (
         <ErrorNotice
           error={errorData(audit.error)}
-          title="What was done from here could not be read."
+          title="Could not load the audit log."
           onRetry={() => void audit.refetch()}
         />
       )}
       {shown.length > 0 && <Timeline moments={shown} connectionId={connectionId} at={at} />}
-      {shown.length === 0 && (isLoading ? <LoadingRows label="Reading activity" rows={10} /> : empty)}
-      {isMore && (
+      {shown.length === 0 && (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}
+      {hasMore && (
         <div className={classes.more}>
-          <Button variant="default" onClick={() => setLimit(most)}>
+          <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>
             Show older activity
           </Button>
         </div>

@@ -1,24 +1,24 @@
-// All that happened in the cluster, filtered by kind and by what is typed.
+// The cluster's activity, filtered by type and text.
 import { Button, SegmentedControl, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useSearchParams } from 'react-router'
 import { useConnectionId } from '../../api/cluster.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ActivityList } from './ActivityList.tsx'
-import type { TimelineShow } from './timeline.ts'
+import type { TimelineFilter } from './timeline.ts'
 import page from './ActivityPage.module.css'
 
-const shows: readonly { readonly value: TimelineShow; readonly label: string }[] = [
+const typeOptions: readonly { readonly value: TimelineFilter; readonly label: string }[] = [
   { value: 'all', label: 'All' },
   { value: 'events', label: 'Cluster events' },
-  { value: 'deeds', label: 'Done from here' },
+  { value: 'deeds', label: 'Swarmdeck actions' },
 ]
 
 export function ActivityPage() {
   const connectionId = useConnectionId()
   const [params, setParams] = useSearchParams()
-  const show = shows.find((each) => each.value === params.get('show'))?.value ?? 'all'
-  const typed = params.get('filter') ?? ''
+  const show = typeOptions.find((each) => each.value === params.get('show'))?.value ?? 'all'
+  const filterText = params.get('filter') ?? ''
   const set = (key: string, value: string) =>
     setParams(
       (before) => {
@@ -28,7 +28,7 @@ export function ActivityPage() {
       },
       { replace: true },
     )
-  const isFiltered = show !== 'all' || typed !== ''
+  const isFiltered = show !== 'all' || filterText !== ''
   return (
     <div className={page.page}>
       <div className={page.toolbar}>
@@ -38,24 +38,24 @@ export function ActivityPage() {
           aria-label="Filter activity"
           placeholder="Filter"
           leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
-          value={typed}
+          value={filterText}
           onChange={(event) => set('filter', event.currentTarget.value)}
         />
         <SegmentedControl
-          aria-label="What is shown"
+          aria-label="Activity type"
           value={show}
           onChange={(value) => set('show', value)}
-          data={shows.map((each) => ({ ...each }))}
+          data={typeOptions.map((each) => ({ ...each }))}
         />
       </div>
       <div className={page.days}>
         <ActivityList
           connectionId={connectionId}
           show={show}
-          typed={typed}
+          typed={filterText}
           empty={
             <EmptyState
-              title={isFiltered ? 'Nothing fits the filter' : 'Nothing has happened yet'}
+              title={isFiltered ? 'No matching activity' : 'No activity yet'}
               action={
                 isFiltered ? (
                   <Button variant="default" onClick={() => setParams({}, { replace: true })}>
@@ -65,7 +65,7 @@ export function ActivityPage() {
               }
             >
               {isFiltered
-                ? 'Neither an event of the cluster nor an action from here holds these words.'
+                ? 'No cluster event or Swarmdeck action matches the filter.'
                 : 'Swarmdeck records what happens in the cluster while it is connected.'}
             </EmptyState>
           }

@@ -1,18 +1,18 @@
-// One entry of the audit log: what was done from here, by whom, how it ended.
+// One audit log entry: the action, the user and the outcome.
 import type { ReactNode } from 'react'
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 import classes from './Timeline.module.css'
 
 export interface AuditRowProps {
   readonly entry: AuditEntry
-  /** Names the cluster too, where entries of several stand together. */
+  /** Also shows the cluster name, for lists that span several clusters. */
   readonly withCluster?: boolean
-  /** The one that somebody looks for. */
+  /** Highlights the row as the target of a link. */
   readonly isCurrent?: boolean
-  /** Before who did it. */
+  /** Rendered before the user name. */
   readonly children?: ReactNode
 }
 
@@ -42,9 +42,7 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
   )
 }
 
-// How the outcome of an audited deed is shown.
-
-const outcomes: Readonly<Record<AuditEntry['outcome'], StatusAndWord>> = {
+const outcomes: Readonly<Record<AuditEntry['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
   done: { status: 'done', word: 'Done' },
   converged: { status: 'ok', word: 'Done' },
@@ -57,4 +55,4 @@ const outcomes: Readonly<Record<AuditEntry['outcome'], StatusAndWord>> = {
   stopped: { status: 'hold', word: 'Stopped' },
 }
 
-const auditStatus = (entry: Pick<AuditEntry, 'outcome'>): StatusAndWord => outcomes[entry.outcome]
+const auditStatus = (entry: Pick<AuditEntry, 'outcome'>): LabeledStatus => outcomes[entry.outcome]

@@ -1,4 +1,4 @@
-// One event of the cluster; what it is about opens where it still exists.
+// One cluster event, with a link to its object if that still exists.
 import { useState, type ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -9,7 +9,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
 
-const typeWords: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
+const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
   secret: 'secret ',
   config: 'config ',
   network: 'network ',
@@ -18,35 +18,35 @@ const typeWords: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
 export interface EventRowProps {
   readonly event: SwarmEvent
   readonly connectionId: string
-  /** The one that somebody looks for. */
+  /** Highlights the row as the target of a link. */
   readonly isCurrent?: boolean
-  /** At its end. */
+  /** Rendered at the end of the row. */
   readonly children?: ReactNode
 }
 
 export function EventRow({ event, connectionId, isCurrent = false, children }: EventRowProps) {
   const { type, actorId, actorName, changes = [] } = event
-  const [isWhole, setWhole] = useState(false)
+  const [isExpanded, setExpanded] = useState(false)
   const isStack = event.action === 'deploy'
-  const exists = useClusterSelect((picture) =>
+  const exists = useClusterSelect((state) =>
     isStack
-      ? picture.services.some(({ stack }) => stack === actorName)
+      ? state.services.some(({ stack }) => stack === actorName)
       : type === 'service' || type === 'task'
-        ? picture.servicesById.has(actorId)
-        : type === 'node' && picture.nodesById.has(actorId),
+        ? state.servicesById.has(actorId)
+        : type === 'node' && state.nodesById.has(actorId),
   )
-  // A node that is just joining has not said its name yet; it may have by now.
-  const hostname = useClusterSelect((picture) => picture.nodesById.get(actorId)?.hostname)
+  // The event for a joining node has no name, but the cluster state may have it by now.
+  const hostname = useClusterSelect((state) => state.nodesById.get(actorId)?.hostname)
   if (event.action === 'gap') return <Gap event={event} />
   const name = actorName || hostname || shortId(actorId)
   return (
     <li className={classes.row} aria-current={isCurrent || undefined} tabIndex={isCurrent ? -1 : undefined}>
-      <StatusGlyph status={event.tone} size={14} isStill />
+      <StatusGlyph status={event.tone} size={14} isStatic />
       <span className={classes.time}>
         <RelativeTime at={event.at} />
       </span>
-      <span className={classes.what} title={event.text} data-whole={isWhole || undefined}>
-        {typeWords[type]}
+      <span className={classes.what} title={event.text} data-whole={isExpanded || undefined}>
+        {typePrefixes[type]}
         {exists ? (
           <Link
             to={
@@ -62,16 +62,16 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
         ) : (
           <b>{name}</b>
         )}{' '}
-        {isWhole ? `updated: ${changes.join(', ')}` : event.text}
+        {isExpanded ? `updated: ${changes.join(', ')}` : event.text}
       </span>
       {changes.length > 1 && (
         <button
           type="button"
           className={classes.all}
-          aria-expanded={isWhole}
-          onClick={() => setWhole(!isWhole)}
+          aria-expanded={isExpanded}
+          onClick={() => setExpanded(!isExpanded)}
         >
-          {isWhole ? 'Less' : 'All changes'}
+          {isExpanded ? 'Less' : 'All changes'}
         </button>
       )}
       {children}
@@ -79,7 +79,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
   )
 }
 
-/** A time of which nothing is known. */
+/** A period that was not recorded. */
 const Gap = ({ event: { at, attributes } }: { readonly event: SwarmEvent }) => (
   <li className={classes.row}>
     <StatusGlyph status="idle" size={14} />

@@ -1,12 +1,12 @@
-// Events of the cluster and deeds from here in one line of time. Pure.
+// Merges cluster events and audit entries into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
-export type Moment =
+export type TimelineEntry =
   | { readonly kind: 'event'; readonly at: string; readonly event: SwarmEvent }
   | { readonly kind: 'deed'; readonly at: string; readonly entry: AuditEntry }
 
-export type TimelineShow = 'all' | 'events' | 'deeds'
+export type TimelineFilter = 'all' | 'events' | 'deeds'
 
 export interface Day<Row> {
   /** As in `Today` or `Friday, 20 November 2026`. */
@@ -14,57 +14,61 @@ export interface Day<Row> {
   readonly rows: readonly Row[]
 }
 
-/** Newest first, each event once (a reopened stream replays), at most `most`. */
+/** Newest first, and deduplicated, because a reopened stream replays events. */
 export function mergeEvents(
   known: readonly SwarmEvent[],
   arrived: readonly SwarmEvent[],
-  most: number,
+  max: number,
 ): readonly SwarmEvent[] {
   const byId = new Map(known.map((event) => [event.id, event]))
   for (const event of arrived) byId.set(event.id, event)
-  return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, most)
+  return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, max)
 }
 
-/** The moments that fit the filter, newest first. Every word typed must occur. */
-export function moments(
+/** The matching entries, newest first. Every word of the filter text must occur. */
+export function buildTimeline(
   events: readonly SwarmEvent[],
   entries: readonly AuditEntry[],
-  show: TimelineShow,
-  typed: string,
-): readonly Moment[] {
-  const words = typed.toLowerCase().split(/\s+/).filter(Boolean)
-  const all: Moment[] = [
-    ...(show === 'deeds' ? [] : events.map((event): Moment => ({ kind: 'event', at: event.at, event }))),
-    ...(show === 'events' ? [] : entries.map((entry): Moment => ({ kind: 'deed', at: entry.at, entry }))),
+  show: TimelineFilter,
+  filterText: string,
+): readonly TimelineEntry[] {
+  const words = filterText.toLowerCase().split(/\s+/).filter(Boolean)
+  const all: TimelineEntry[] = [
+    ...(show === 'deeds'
+      ? []
+      : events.map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
+    ...(show === 'events'
+      ? []
+      : entries.map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
   ]
   return all
-    .filter((moment) => words.every((word) => textOf(moment).includes(word)))
+    .filter((item) => words.every((word) => textOf(item).includes(word)))
     .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
-/** What happened to a service, by itself or with its stack, and the times of which nothing is known. */
-export const momentsOfService = (
-  all: readonly Moment[],
+/** Keeps the entries about a service or its stack, and the gap markers. */
+export const filterByService = (
+  all: readonly TimelineEntry[],
   name: string,
   stack: string | null,
-): readonly Moment[] =>
-  all.filter((moment) => {
-    if (moment.kind === 'event') {
-      const { type, actorName } = moment.event
+): readonly TimelineEntry[] =>
+  all.filter((item) => {
+    if (item.kind === 'event') {
+      const { type, actorName } = item.event
       return type === 'record' || ((type === 'service' || type === 'task') && actorName === name)
     }
-    const { what, target } = moment.entry
+    const { what, target } = item.entry
     return (what.startsWith('service.') && target === name) || (what.startsWith('stack.') && target === stack)
   })
 
-/** When the change that an address asks for happened, milliseconds since 1970. */
-export function askedTime(params: URLSearchParams): number | null {
+/** The time of the change that the URL links to, in Unix milliseconds. */
+export function getLinkedTime(params: URLSearchParams): number | null {
   const at = Number(params.get('at') ?? NaN)
   return Number.isFinite(at) ? at : null
 }
 
-/** Groups rows (newest first) by the day they fall on, where the user is. */
-export function byDay<Row extends { readonly at: string }>(
+/** Groups rows (newest first) by day in the user's time zone. */
+export function groupByDay<Row extends { readonly at: string }>(
   all: readonly Row[],
   now: Date,
 ): readonly Day<Row>[] {
@@ -78,18 +82,12 @@ export function byDay<Row extends { readonly at: string }>(
   return days
 }
 
-function textOf(moment: Moment): string {
-  const parts =
-    moment.kind === 'event'
-      ? [moment.event.actorName, moment.event.text, moment.event.type, ...(moment.event.changes ?? [])]
-      : [
-          moment.entry.target,
-          moment.entry.text,
-          moment.entry.who,
-          moment.entry.command ?? '',
-          moment.entry.detail,
-        ]
-  return parts.join(' ').toLowerCase()
+function textOf(item: TimelineEntry): string {
+  const fields =
+    item.kind === 'event'
+      ? [item.event.actorName, item.event.text, item.event.type, ...(item.event.changes ?? [])]
+      : [item.entry.target, item.entry.text, item.entry.who, item.entry.command ?? '', item.entry.detail]
+  return fields.join(' ').toLowerCase()
 }
 
 const fullDay = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })

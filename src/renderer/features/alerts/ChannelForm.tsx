@@ -1,4 +1,4 @@
-// A channel: where it is, and which rules tell it.
+// Adds or edits a notification channel and the rules that it subscribes to.
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import {
   channelChange,
@@ -12,34 +12,36 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
 export interface ChannelFormProps {
-  /** Null for a new one. */
+  /** Null when adding a channel. */
   readonly channel: AlertChannel | null
   readonly rules: readonly AlertRule[]
   readonly onClose: () => void
 }
 
-/** Of the browser host, this very page; the desktop has no address that others could open. */
-const ownPage = (): string =>
+/** Empty in the desktop app, which has no URL that others could open. */
+const getCurrentPageUrl = (): string =>
   window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
 
 export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
   const client = useClient()
-  const kept = useSecretsKept()
+  const secretStorageNote = useSecretStorageNote()
   const isNew = channel === null
-  const telling = rules.filter((rule) => isNew || rule.channels.includes(channel.id)).map(({ id }) => id)
+  const subscribedRuleIds = rules
+    .filter((rule) => isNew || rule.channels.includes(channel.id))
+    .map(({ id }) => id)
   const form = useFormState({
     initial: {
       kind: channel?.kind ?? 'webhook',
       name: channel?.name ?? '',
       target: channel?.kind === 'command' ? channel.target : '',
-      page: channel?.page ?? ownPage(),
-      isAll: telling.length === rules.length,
-      chosen: telling,
+      page: channel?.page ?? getCurrentPageUrl(),
+      isAll: subscribedRuleIds.length === rules.length,
+      chosen: subscribedRuleIds,
     },
     validate: ({ isAll, chosen, ...fields }) =>
       // If the stored address is lost, it must be entered again.
@@ -59,11 +61,11 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
       onSubmit={(draft) => save.mutateAsync(draft)}
       onCancel={onClose}
       submitLabel={isNew ? 'Add' : 'Save'}
-      note={isWebhook && kept}
+      note={isWebhook && secretStorageNote}
     >
       {isNew && (
         <SegmentedControl
-          aria-label="How"
+          aria-label="Channel type"
           {...form.field('kind')}
           data={[
             { value: 'webhook', label: 'Webhook' },
@@ -81,23 +83,27 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
         label={isWebhook ? 'Address' : 'Command'}
         description={
           isWebhook
-            ? 'Gets a JSON message with POST, as Slack, Mattermost and Discord read it.'
-            : 'Runs on the machine with Swarmdeck; the message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), the cluster in $ALERT_CLUSTER.'
+            ? 'Receives a JSON POST request that is compatible with Slack, Mattermost and Discord.'
+            : 'Runs on the same computer as Swarmdeck. The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER.'
         }
-        placeholder={isWebhook && channel?.usable ? `As it is, at ${channel.target}` : undefined}
+        placeholder={
+          isWebhook && channel?.usable
+            ? `Leave empty to keep the saved address at ${channel.target}`
+            : undefined
+        }
         {...form.text('target')}
         {...plainText}
       />
       <TextInput
         label="Link in messages"
-        description="Where whoever gets it can open Swarmdeck. Empty: no link."
+        description="The URL at which recipients can open Swarmdeck. Leave empty for no link."
         placeholder="https://swarmdeck.example.com"
         {...form.text('page')}
         {...plainText}
       />
-      <Checkbox label="Tell it of every rule" {...form.checkbox('isAll')} />
+      <Checkbox label="Send alerts from all rules" {...form.checkbox('isAll')} />
       {!form.values.isAll && (
-        <Checkbox.Group label="Rules that tell it" {...form.field('chosen')}>
+        <Checkbox.Group label="Send alerts from these rules" {...form.field('chosen')}>
           <div className={classes.choices}>
             {rules.map((rule) => (
               <Checkbox key={rule.id} value={rule.id} label={rule.name} />

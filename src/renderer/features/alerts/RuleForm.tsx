@@ -1,4 +1,4 @@
-// A rule: what is watched for, how long it must last, where, and who is told.
+// Edits an alert rule: its condition, duration, scope and channels.
 import { Button, Checkbox, MultiSelect, NumberInput, Select, TagsInput, TextInput } from '@mantine/core'
 import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -7,11 +7,11 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
-import { findingWords, selfLabels } from './ruleWords.ts'
+import { FINDING_LABELS, selfLabels } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {
-  /** The cluster that it is tried on. */
+  /** The cluster used for the preview. */
   readonly connectionId: string
   readonly rule: AlertRule
   readonly channels: readonly AlertChannel[]
@@ -22,20 +22,22 @@ export interface RuleFormProps {
 }
 
 const kinds = [
-  { value: 'finding', label: 'Something is wrong' },
+  { value: 'finding', label: 'A health problem is detected' },
   { value: 'cpu', label: 'CPU of a node' },
   { value: 'memory', label: 'Memory of a node' },
   { value: 'disk', label: 'Disk of a node' },
   { value: 'serviceCpu', label: 'CPU of a service' },
   { value: 'serviceMemory', label: 'Memory of a service' },
   { value: 'deploy', label: 'A deploy failed' },
-  { value: 'automation', label: 'A rule of Automation or a backup failed' },
+  { value: 'automation', label: 'An automation rule or a backup failed' },
   { value: 'operation', label: 'Another operation failed' },
-  { value: 'away', label: 'The cluster is out of reach' },
+  { value: 'away', label: 'The cluster is unreachable' },
   ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
 ]
-/** What the form calls a figure, and what a rule does. */
-const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>> = {
+/** Maps each metric choice in the form to the fields of the rule. */
+const METRIC_CHOICES: Readonly<
+  Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>
+> = {
   cpu: { of: 'node', figure: 'cpu' },
   memory: { of: 'node', figure: 'memory' },
   disk: { of: 'node', figure: 'disk' },
@@ -45,16 +47,18 @@ const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' |
 function choiceOf(when: AlertRule['when']): string {
   if (when.kind === 'failed' || when.kind === 'self') return when.what
   if (when.kind !== 'figure') return when.kind
-  const { of, figure } = when
+  const { of, figure: metric } = when
   return (
-    Object.keys(figures).find((key) => figures[key]?.of === of && figures[key].figure === figure) ?? 'cpu'
+    Object.keys(METRIC_CHOICES).find(
+      (key) => METRIC_CHOICES[key]?.of === of && METRIC_CHOICES[key].figure === metric,
+    ) ?? 'cpu'
   )
 }
-const findingChoices = Object.entries(findingWords).map(([value, label]) => ({ value, label }))
+const findingChoices = Object.entries(FINDING_LABELS).map(([value, label]) => ({ value, label }))
 
-/** The usual ones, and what a rule has already. */
-const remindersWith = (present: number) =>
-  [...new Set([0, 1, 4, 12, 24, present])]
+/** The standard intervals, plus the rule's current one. */
+const getReminderOptions = (current: number) =>
+  [...new Set([0, 1, 4, 12, 24, current])]
     .sort((a, b) => a - b)
     .map((hours) => ({ value: String(hours), label: hours === 0 ? 'Never' : `Every ${hours} h` }))
 
@@ -81,7 +85,7 @@ const toValues = ({ name, when, minutes, only, channels, remindHours }: AlertRul
 })
 
 function toCondition({ kind, findings, over }: RuleValues) {
-  if (kind in figures) return { kind: 'figure', ...figures[kind], over }
+  if (kind in METRIC_CHOICES) return { kind: 'figure', ...METRIC_CHOICES[kind], over }
   if (kind === 'finding') return { kind, findings }
   return kind === 'away' ? { kind } : { kind: kind in selfLabels ? 'self' : 'failed', what: kind }
 }
@@ -99,7 +103,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
   const { kind } = form.values
   const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next), onClose)
   const remove = useRuleChange(() => client.alerts.removeRule({ id: rule.id }), onClose)
-  const figure = figures[kind]
+  const metric = METRIC_CHOICES[kind]
   const preview = validateRule({ ...form.values, name: 'preview', channels: [] }).data
   return (
     <DialogForm
@@ -107,8 +111,8 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       onSubmit={(next) => save.mutateAsync(next)}
       onCancel={onClose}
       submitLabel="Save rule"
-      errorTitle="The rule is as it was."
-      note="Rules hold for all clusters."
+      errorTitle="The rule was not changed."
+      note="Rules apply to all clusters."
       extraButton={
         !isNew && (
           <Button
@@ -129,21 +133,21 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       <Select label="When" data={kinds} {...form.select('kind')} />
       {kind === 'finding' && (
         <MultiSelect
-          label="What is wrong"
+          label="Problems"
           data={findingChoices}
           {...form.field('findings')}
           error={form.errors['when.findings'] && 'Choose at least one.'}
         />
       )}
-      {figure !== undefined && (
+      {metric !== undefined && (
         <NumberInput
-          label="Over"
+          label="Threshold"
           description={
-            figure.of === 'service'
-              ? 'Of the limit of a task; of its whole node where the service has none.'
+            metric.of === 'service'
+              ? 'Percentage of a task’s limit, or of its node’s capacity if the service has no limit.'
               : undefined
           }
-          suffix=" %"
+          suffix="%"
           min={1}
           max={100}
           {...form.field('over')}
@@ -154,22 +158,22 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       {kind !== 'away' && !(kind in selfLabels) && (
         <TagsInput
           label="Only on"
-          description="Names of nodes, services or stacks. Empty: on all."
+          description="Names of nodes, services or stacks. Leave empty to include all."
           data={[...names]}
           {...form.field('only')}
         />
       )}
       {preview !== undefined && <RulePreview connectionId={connectionId} rule={preview} />}
       {channels.length > 0 && (
-        <Checkbox.Group label="Notify, besides this desktop" {...form.field('channels')}>
+        <Checkbox.Group label="Also notify these channels" {...form.field('channels')}>
           {channels.map(({ id, name: label }) => (
             <Checkbox key={id} value={id} label={label} />
           ))}
         </Checkbox.Group>
       )}
       <Select
-        label="Remind while it lasts"
-        data={remindersWith(rule.remindHours)}
+        label="Remind while firing"
+        data={getReminderOptions(rule.remindHours)}
         {...form.select('remindHours')}
       />
     </DialogForm>

@@ -1,4 +1,4 @@
-// How often a rule would have fired on the cluster at hand, told while it is edited.
+// Shows how often the rule being edited would have fired in the current cluster.
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
@@ -15,50 +15,52 @@ export interface RulePreviewProps {
   readonly rule: AlertRule
 }
 
-const typingMs = 300
+const DEBOUNCE_MS = 300
 
 export function RulePreview({ connectionId, rule }: RulePreviewProps) {
-  const [asked] = useDebouncedValue(JSON.stringify(rule), typingMs)
+  const [debouncedRule] = useDebouncedValue(JSON.stringify(rule), DEBOUNCE_MS)
   const { data, error } = useQuery({
-    ...rulePreviewQuery(useClient(), connectionId, asked),
+    ...rulePreviewQuery(useClient(), connectionId, debouncedRule),
     placeholderData: keepPreviousData,
   })
   const { when } = rule
   return (
     <div className={classes.preview} aria-live="polite">
-      {data?.highest && when.kind === 'figure' && <Past highest={data.highest} over={when.over} />}
+      {data?.highest && when.kind === 'figure' && (
+        <HistoryChart highest={data.highest} threshold={when.over} />
+      )}
       {error !== null
-        ? `How often it would have fired is not known: ${errorData(error).message}`
+        ? `The preview is unavailable: ${errorData(error).message}`
         : data === undefined
-          ? 'Reading the history…'
-          : previewInWords(data, when.kind)}
+          ? 'Loading history…'
+          : describePreview(data, when.kind)}
     </div>
   )
 }
 
-function previewInWords({ day, week, basis, highest }: Preview, kind: AlertRule['when']['kind']): string {
-  if (kind === 'figure' && highest === null) return 'Nothing is recorded yet to try it on.'
+function describePreview({ day, week, basis, highest }: Preview, kind: AlertRule['when']['kind']): string {
+  if (kind === 'figure' && highest === null) return 'No metrics have been recorded yet for a preview.'
   const fired =
     week === 0
-      ? 'Would not have fired here in the last 7 days'
-      : `Would have fired ${formatPlural(day, 'time')} in 24 h and ${formatPlural(week, 'time')} in 7 d here`
-  return `${fired}, counted from ${basis}.`
+      ? 'Would not have fired in this cluster in the last 7 days'
+      : `Would have fired in this cluster ${formatPlural(day, 'time')} in 24 h and ${formatPlural(week, 'time')} in 7 d`
+  return `${fired}, based on ${basis}.`
 }
 
-interface PastProps {
+interface HistoryChartProps {
   readonly highest: NonNullable<Preview['highest']>
-  readonly over: number
+  readonly threshold: number
 }
 
-/** The week of the node that had most of it, with the rule's line across. */
-function Past({ highest: { name, times, percents }, over }: PastProps) {
-  const lines = useMemo(() => [{ values: percents, colour: 'chart-3' as const, dashed: false }], [percents])
+/** Charts the last week of the node or service that would have fired most often, with the rule's threshold. */
+function HistoryChart({ highest: { name, times, percents }, threshold }: HistoryChartProps) {
+  const lines = useMemo(() => [{ values: percents, color: 'chart-3' as const, dashed: false }], [percents])
   return (
-    <figure className={classes.past}>
+    <figure className={classes.history}>
       <div className={classes.plot}>
-        <LinePlot times={times} lines={lines} band={null} filled top={100} grid={hundred} />
-        <span className={classes.over} style={{ bottom: `${over}%` }}>
-          <span data-below={over > 80 || undefined}>{over} %</span>
+        <LinePlot times={times} lines={lines} band={null} filled top={100} grid={GRID_PERCENTS} />
+        <span className={classes.threshold} style={{ bottom: `${threshold}%` }}>
+          <span data-below={threshold > 80 || undefined}>{threshold}%</span>
         </span>
       </div>
       <figcaption>
@@ -69,4 +71,4 @@ function Past({ highest: { name, times, percents }, over }: PastProps) {
     </figure>
   )
 }
-const hundred = [100, 50]
+const GRID_PERCENTS = [100, 50]

@@ -2,8 +2,8 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { untilOver, type Alert, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { UNTIL_RESOLVED, type Alert, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 
 const alert: Alert = {
@@ -30,46 +30,46 @@ const channel: AlertChannel = {
 }
 const press = (name: string) => userEvent.click(screen.getByRole('button', { name }))
 
-it('mutes an alert until it is resolved, and says so', async () => {
+it('mutes an alert until it is resolved, and shows that it is muted', async () => {
   const rules = { 'alerts.rules': () => ({ rules: [], channels: [] }) }
-  const drawn = drawCluster(<AlertsPage />, { answers: { ...rules, 'alerts.watch': () => [[alert]] } })
+  const view = renderCluster(<AlertsPage />, { answers: { ...rules, 'alerts.watch': () => [[alert]] } })
   await screen.findByText('node3 is down')
   await press('Mute…')
   await userEvent.click(await screen.findByRole('menuitem', { name: 'Until resolved' }))
-  expect(drawn.inputsOf('alerts.mute')).toEqual([{ ids: [7], until: untilOver }])
-  drawn.leave()
-  drawCluster(<AlertsPage />, {
-    answers: { ...rules, 'alerts.watch': () => [[{ ...alert, mutedUntil: untilOver }]] },
+  expect(view.inputsOf('alerts.mute')).toEqual([{ ids: [7], until: UNTIL_RESOLVED }])
+  view.unmount()
+  renderCluster(<AlertsPage />, {
+    answers: { ...rules, 'alerts.watch': () => [[{ ...alert, mutedUntil: UNTIL_RESOLVED }]] },
   })
   expect(await screen.findByRole('button', { name: 'Muted until resolved: unmute' })).toBeVisible()
 })
 
-it('says which other program watches', async () => {
-  drawCluster(<AlertsPage />, {
+it('names the other process that evaluates the alerts', async () => {
+  renderCluster(<AlertsPage />, {
     answers: {
       'alerts.rules': () => ({ rules: [], channels: [] }),
       'alerts.watch': () => [[]],
       'app.background': () => ({ by: 'desktop', here: false, alwaysOn: null }),
     },
   })
-  expect(await screen.findByText('Watched by the desktop app on this machine')).toBeVisible()
+  expect(await screen.findByText('Monitored by the desktop app on this computer')).toBeVisible()
 })
 
 it('gives a channel quiet hours', async () => {
-  const drawn = drawCluster(<AlertsPage />, {
+  const view = renderCluster(<AlertsPage />, {
     answers: { 'alerts.rules': () => ({ rules: [], channels: [channel] }), 'alerts.watch': () => [[]] },
   })
   await userEvent.click(await screen.findByRole('button', { name: 'Quiet hours of #ops' }))
   await userEvent.click(await screen.findByRole('switch', { name: 'Quiet hours, every day' }))
   await press('Save')
   await waitFor(() =>
-    expect(drawn.inputsOf('alerts.setQuietHours')).toEqual([
+    expect(view.inputsOf('alerts.setQuietHours')).toEqual([
       { id: 'ops', quiet: { from: '22:00', to: '07:00', exceptCritical: true } },
     ]),
   )
 })
 
-it('edits a channel that lost its address in its place', async () => {
+it('lets the user re-enter a lost webhook address, and keeps the rules of the channel', async () => {
   const rule: AlertRule = {
     id: 'node',
     name: 'Node down',
@@ -80,7 +80,7 @@ it('edits a channel that lost its address in its place', async () => {
     channels: ['ops'],
     remindHours: 0,
   }
-  const drawn = drawCluster(<AlertsPage />, {
+  const view = renderCluster(<AlertsPage />, {
     answers: {
       'alerts.rules': () => ({
         rules: [rule, { ...rule, id: 'disk', name: 'Disk filling', channels: [] }],
@@ -89,15 +89,15 @@ it('edits a channel that lost its address in its place', async () => {
       'alerts.watch': () => [[]],
     },
   })
-  expect(await screen.findByText('Not told: enter its address again')).toBeVisible()
+  expect(await screen.findByText('Inactive: enter its address again')).toBeVisible()
   await press('Edit #ops')
   await userEvent.click(await screen.findByRole('button', { name: 'Save' }))
-  expect(await screen.findByText(/Enter an address that begins/)).toBeVisible()
+  expect(await screen.findByText(/Enter a URL that starts/)).toBeVisible()
   const dialog = screen.getByRole('dialog')
   await userEvent.type(within(dialog).getByLabelText('Address'), 'https://chat.example/hook')
   await userEvent.click(within(dialog).getByRole('button', { name: 'Save' }))
   await waitFor(() =>
-    expect(drawn.inputsOf('alerts.changeChannel')).toEqual([
+    expect(view.inputsOf('alerts.changeChannel')).toEqual([
       {
         id: 'ops',
         to: {

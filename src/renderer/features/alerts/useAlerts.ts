@@ -1,4 +1,4 @@
-// The alerts of the cluster at hand, and what is watched for on all of them.
+// Hooks for the current cluster's alerts and for the alert rules, which apply to all clusters.
 import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Alert } from '../../../shared/model/alert.ts'
@@ -6,8 +6,8 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { alertRulesQuery, keys } from '../../api/queries.ts'
 import { useLatest, type Latest } from '../../api/useLatest.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { useStacksBlock } from '../people/useOwnStacks.ts'
+import { notifyError } from '../connections/notifyError.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
 
 export function useAlerts(): Latest<Alert[]> {
   const client = useClient()
@@ -20,7 +20,7 @@ export function useAlerts(): Latest<Alert[]> {
 export const useAlertRules = () =>
   useQuery({ ...alertRulesQuery(useClient()), enabled: useStacksBlock() === null })
 
-/** A change of rules or channels; what is shown follows. */
+/** A mutation of rules or channels that refetches them afterward. */
 export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess: () => void = () => {}) {
   const cache = useQueryClient()
   return useMutation({
@@ -30,10 +30,10 @@ export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess:
   })
 }
 
-/** @param until null: they are told again */
+/** Pass null as `until` to unmute. */
 export function useMute(): (alerts: readonly Alert[], until: string | null) => void {
   const client = useClient()
   return (alerts, until) => {
-    client.alerts.mute({ ids: alerts.map(({ id }) => id), until }).catch(tellFailure)
+    client.alerts.mute({ ids: alerts.map(({ id }) => id), until }).catch(notifyError)
   }
 }

@@ -1,4 +1,4 @@
-// Takes clusters with their rules to the always-on host: first what that does to each, then one after the other.
+// Previews the move of each cluster and its rules to the always-on host, then moves them one at a time.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useRef, useState } from 'react'
@@ -14,7 +14,7 @@ import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { OperationSteps } from '../operations/OperationSteps.tsx'
 import { HEARTBEAT_KEY } from './HeartbeatPanel.tsx'
@@ -23,7 +23,7 @@ import classes from './AlwaysOn.module.css'
 type Outcome = { readonly operationId: string } | { readonly error: AppErrorData }
 
 interface MoveClustersProps {
-  /** Its name. */
+  /** The host's name. */
   readonly host: string
   readonly control: DialogControl
 }
@@ -38,18 +38,18 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
     gcTime: 0,
     retry: false,
   })
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
+  const [deselected, setDeselected] = useState<ReadonlySet<string>>(new Set())
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map())
   const [phase, setPhase] = useState<'choosing' | 'moving' | 'stopping' | 'done'>('choosing')
   const [withHeartbeat, setWithHeartbeat] = useState(true)
   const stop = useRef(new AbortController())
-  const wanted = (plans.data ?? []).filter((each) => isOffered(each) && !left.has(each.connectionId))
+  const selected = (plans.data ?? []).filter((each) => canMove(each) && !deselected.has(each.connectionId))
 
   const move = async () => {
     const { signal } = stop.current
-    control.hold(true)
+    control.setLocked(true)
     setPhase('moving')
-    for (const { connectionId } of wanted) {
+    for (const { connectionId } of selected) {
       if (signal.aborted) break
       const show = (outcome: Outcome) => setOutcomes((before) => new Map(before).set(connectionId, outcome))
       try {
@@ -62,7 +62,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
       }
     }
     setPhase('done')
-    control.hold(false)
+    control.setLocked(false)
     await Promise.all([keys.audits, HEARTBEAT_KEY].map((queryKey) => cache.invalidateQueries({ queryKey })))
   }
   return (
@@ -71,7 +71,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
         {host} connects to these clusters and runs their rules, even while this computer is off. The clusters
         also stay here. Passwords and variables are sent over SSH, and stored encrypted on {host}.
       </p>
-      {plans.isPending && <LoadingRows label={`Asking ${host}`} rows={3} />}
+      {plans.isPending && <LoadingRows label={`Checking ${host}`} rows={3} />}
       {plans.isError && <ErrorNotice error={errorData(plans.error)} onRetry={() => void plans.refetch()} />}
       {plans.data?.length === 0 && <p>There is no cluster to move.</p>}
       <ul className={classes.moves} aria-label="Clusters">
@@ -80,30 +80,35 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
             <Checkbox
               label={plan.name}
               description={!outcomes.has(plan.connectionId) && <Effects plan={plan} host={host} />}
-              checked={isOffered(plan) && !left.has(plan.connectionId)}
-              disabled={!isOffered(plan) || phase !== 'choosing'}
+              checked={canMove(plan) && !deselected.has(plan.connectionId)}
+              disabled={!canMove(plan) || phase !== 'choosing'}
               onChange={({ currentTarget: { checked } }) => {
-                const next = new Set(left)
+                const next = new Set(deselected)
                 if (checked) next.delete(plan.connectionId)
                 else next.add(plan.connectionId)
-                setLeft(next)
+                setDeselected(next)
               }}
             />
             <Result outcome={outcomes.get(plan.connectionId)} />
           </li>
         ))}
       </ul>
-      {phase === 'choosing' && wanted.length > 0 && (
-        <Notifications plans={wanted} host={host} heartbeat={withHeartbeat} onHeartbeat={setWithHeartbeat} />
+      {phase === 'choosing' && selected.length > 0 && (
+        <Notifications
+          plans={selected}
+          host={host}
+          heartbeat={withHeartbeat}
+          onHeartbeat={setWithHeartbeat}
+        />
       )}
-      <div className={classes.end}>
+      <div className={classes.footer}>
         {phase === 'choosing' && (
           <>
             <Button variant="default" size="md" onClick={control.close}>
               Cancel
             </Button>
-            <Button size="md" disabled={wanted.length === 0} onClick={() => void move()}>
-              Move {formatPlural(wanted.length, 'cluster')}
+            <Button size="md" disabled={selected.length === 0} onClick={() => void move()}>
+              Move {formatPlural(selected.length, 'cluster')}
             </Button>
           </>
         )}
@@ -132,7 +137,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
 
 /** Stops the operation if `signal` aborts, and still waits for its end. */
 async function waitForEnd(client: Client, operationId: string, signal: AbortSignal): Promise<void> {
-  const stop = () => void client.actions.detach({ operationId }).catch(tellFailure)
+  const stop = () => void client.actions.detach({ operationId }).catch(notifyError)
   if (signal.aborted) stop()
   signal.addEventListener('abort', stop)
   try {
@@ -146,7 +151,7 @@ async function waitForEnd(client: Client, operationId: string, signal: AbortSign
   }
 }
 
-const isOffered = (plan: AlwaysOnMove): boolean => {
+const canMove = (plan: AlwaysOnMove): boolean => {
   const { obstacle, isThere, heartbeat, rules, stacks, gitLogins, registryLogins, channels } = plan
   const lists = [rules, stacks, gitLogins, registryLogins, channels, plan.alertRules]
   return obstacle === null && (!isThere || heartbeat === 'moves' || lists.some(({ length }) => length > 0))
@@ -172,7 +177,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
     merged('keptAlertRules') && `${host} keeps its own settings for: ${merged('keptAlertRules')}.`,
     ...first.localChannels.map(({ name, why }) => `Only on this computer: ${name} (${why}).`),
     first.heartbeat === 'hostHasOwn' && `The heartbeat stays here, because ${host} has its own.`,
-    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL leads to this computer.',
+    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL points to this computer.',
     first.heartbeat === 'none' && `To learn when ${host} itself stops, set a heartbeat in its settings.`,
   ].filter(Boolean)
   return (
@@ -188,7 +193,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
         />
       )}
       {plans.some(({ notifies }) => !notifies) && (
-        <div className={classes.trouble} role="alert">
+        <div className={classes.notice} role="alert">
           <StatusGlyph status="warn" size={14} />
           <span>
             Nobody will be notified when a rule fails on {host}. Add a webhook for “Automation failed” on the
@@ -215,15 +220,15 @@ function Effects({ plan, host }: { readonly plan: AlwaysOnMove; readonly host: s
   } = plan
   if (obstacle !== null) return <>{obstacle}.</>
   const effects = [
-    isThere ? `${host} has it already.` : 'Is added there.',
-    rules.length > 0 && `Rules that run there, no longer here: ${rules.join(', ')}.`,
+    isThere ? `${host} already has this cluster.` : 'The cluster is added to the host.',
+    rules.length > 0 && `Rules that move to the host: ${rules.join(', ')}.`,
     stacks.length > 0 &&
-      `Stacks that go along, with their files, variables and history: ${stacks.join(', ')}.`,
-    gitLogins.length > 0 && `Git logins that go along: ${gitLogins.join(', ')}.`,
-    registryLogins.length > 0 && `Registry logins that go along: ${registryLogins.join(', ')}.`,
+      `Stacks that are copied, with their files, variables and history: ${stacks.join(', ')}.`,
+    gitLogins.length > 0 && `Git credentials that are copied: ${gitLogins.join(', ')}.`,
+    registryLogins.length > 0 && `Registry credentials that are copied: ${registryLogins.join(', ')}.`,
     destinations.length > 0 &&
-      `Backup destinations that go along, with their logins and passphrases: ${destinations.join(', ')}.`,
-    !isThere && passwords && 'Its passwords go along.',
+      `Backup destinations that are copied, with their credentials and passphrases: ${destinations.join(', ')}.`,
+    !isThere && passwords && 'Its passwords are copied.',
     !isThere &&
       logins.length > 0 &&
       `The SSH key of ${host} is added to ${logins.join(', ')}, and on all nodes.`,
@@ -246,7 +251,7 @@ function Result({ outcome }: { readonly outcome: Outcome | undefined }) {
         <ErrorNotice error={error} />
       ) : (
         state !== 'running' && (
-          <div className={classes.trouble}>
+          <div className={classes.notice}>
             <StatusGlyph status={operationStatus(operation).status} size={14} />
             <span>{detail}</span>
           </div>

@@ -1,10 +1,10 @@
-// What the move dialog and Automation say about notifications and about a host that is gone.
+// Warnings about missing notifications and an unreachable host, in the move dialog and on the Automation page.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
-import { RunsOn } from '../automation/RunsOn.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { RuleHostStatus } from '../automation/RuleHostStatus.tsx'
 import { MoveClusters } from './MoveClusters.tsx'
 
 const plan: AlwaysOnMove = {
@@ -27,10 +27,10 @@ const plan: AlwaysOnMove = {
   logins: [],
   obstacle: null,
 }
-const control = { close: vi.fn(), setTitle: vi.fn(), hold: vi.fn() }
+const control = { close: vi.fn(), setTitle: vi.fn(), setLocked: vi.fn() }
 
 it.each([true, false])('warns before a move unless somebody is notified: %s', async (notifies) => {
-  drawCluster(<MoveClusters host="server" control={control} />, {
+  renderCluster(<MoveClusters host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [{ ...plan, notifies }] },
   })
   expect(await screen.findByRole('region', { name: 'Notifications' })).toHaveTextContent('Pager script')
@@ -38,13 +38,13 @@ it.each([true, false])('warns before a move unless somebody is notified: %s', as
 })
 
 it('keeps the heartbeat here on request', async () => {
-  const drawn = drawCluster(<MoveClusters host="server" control={control} />, {
+  const view = renderCluster(<MoveClusters host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [plan] },
   })
   await userEvent.click(await screen.findByRole('checkbox', { name: /Move the heartbeat/ }))
   await userEvent.click(screen.getByRole('button', { name: 'Move 1 cluster' }))
   await vi.waitFor(() =>
-    expect(drawn.inputsOf('actions.run')).toMatchObject([
+    expect(view.inputsOf('actions.run')).toMatchObject([
       { action: { kind: 'alwaysOn.move', heartbeat: false } },
     ]),
   )
@@ -52,7 +52,7 @@ it('keeps the heartbeat here on request', async () => {
 
 it.each([true, false])('says whether the host is reachable: %s', async (reachable) => {
   const alwaysOn = { name: 'server', here: false, reachable }
-  drawCluster(<RunsOn missed={0}>{null}</RunsOn>, {
+  renderCluster(<RuleHostStatus missed={0}>{null}</RuleHostStatus>, {
     answers: { 'app.background': () => ({ by: 'desktop', here: true, alwaysOn }) },
   })
   await screen.findByText('server')

@@ -1,4 +1,4 @@
-// The latest builds of all apps, those under way first.
+// Lists recent builds of all apps, with running builds first.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -10,27 +10,27 @@ import { formatSeconds } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { buildStatus } from './appWords.ts'
+import { buildStatus } from './appDisplay.ts'
 
 export interface BuildsPanelProps {
   readonly apps: readonly App[]
   readonly builds: readonly AppBuild[]
-  /** Deploys under way. */
+  /** Deploys in progress. */
   readonly running: readonly Operation[]
 }
 
 const BUILDING = { status: 'busy', word: 'Building' } as const
-const shownAtFirst = 15
-const monthMs = 30 * 24 * 60 * 60_000
+const INITIAL_ROWS = 15
+const MONTH_MS = 30 * 24 * 60 * 60_000
 
 export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
   const connectionId = useConnectionId()
-  const [isWhole, setWhole] = useState(false)
+  const [showAll, setShowAll] = useState(false)
   const isEmpty = builds.length === 0 && running.length === 0
   const now = useNow()
-  const recent = builds.filter(({ at }) => now - Date.parse(at) < monthMs).length
+  const recent = builds.filter(({ at }) => now - Date.parse(at) < MONTH_MS).length
   const rows = [
     // A running build has no duration yet. Its progress spans the last two columns.
     ...running.flatMap(({ id, action, startedAt, detail }) =>
@@ -38,7 +38,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
         ? { ...action, ...BUILDING, id, at: startedAt, by: detail, seconds: null }
         : [],
     ),
-    ...(isWhole ? builds : builds.slice(0, shownAtFirst)).map((build) => ({
+    ...(showAll ? builds : builds.slice(0, INITIAL_ROWS)).map((build) => ({
       ...build,
       ...buildStatus(
         build,
@@ -54,12 +54,12 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
         rowId={({ id }) => id}
         overflow="ellipsis"
         muted
-        empty="None from here yet. Builds of other Swarmdecks are in their own lists."
+        empty="No builds yet. Builds from other Swarmdeck installations are not listed here."
         columns={[
           {
             label: 'Result',
             width: 116,
-            render: ({ status, word }) => <StatusWord status={status}>{word}</StatusWord>,
+            render: ({ status, word }) => <StatusLabel status={status}>{word}</StatusLabel>,
           },
           { label: 'When', width: 74, render: ({ at }) => <RelativeTime at={at} /> },
           {
@@ -81,7 +81,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
             render: ({ by }) => by,
           },
           {
-            label: 'Took',
+            label: 'Duration',
             width: 104,
             align: 'right',
             cellProps: ({ seconds }) => ({ hidden: seconds === null }),
@@ -89,8 +89,8 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
           },
         ]}
       />
-      {!isWhole && builds.length > shownAtFirst && (
-        <Button variant="subtle" size="xs" fullWidth onClick={() => setWhole(true)}>
+      {!showAll && builds.length > INITIAL_ROWS && (
+        <Button variant="subtle" size="xs" fullWidth onClick={() => setShowAll(true)}>
           Show all {builds.length} builds
         </Button>
       )}

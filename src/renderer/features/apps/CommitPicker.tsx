@@ -1,16 +1,16 @@
-// Any commit of an app's repository: searched among the newest ones of its branch, or named by branch, tag or commit.
+// Picks a commit by searching the branch's recent commits or entering a branch, tag or hash.
 import { Combobox, TextInput, useCombobox } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useEffect } from 'react'
 import type { App, RepositoryCommit, RepositoryRefs } from '../../../shared/model/app.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './CommitPicker.module.css'
-import { builtVersion, currentVersion } from './appWords.ts'
+import { findBuiltVersion, currentVersion } from './appDisplay.ts'
 
-export interface CommitOffers {
+export interface CommitSuggestions {
   readonly commits: readonly RepositoryCommit[]
   readonly refs: RepositoryRefs
 }
@@ -19,30 +19,30 @@ export interface CommitChoice {
   /** Branch, tag or commit. */
   readonly ref: string
   readonly kind: 'commit' | 'branch' | 'tag'
-  /** Null where only the repository knows it. */
+  /** Null if the ref has not been resolved to a commit yet. */
   readonly commit: RepositoryCommit | null
 }
 
 export interface CommitPickerProps {
   readonly app: App
-  /** Null where the repository did not tell them, or has yet to. */
-  readonly offers: CommitOffers | null
+  /** Null while loading or if the repository could not be read. */
+  readonly offers: CommitSuggestions | null
   readonly isLoading: boolean
-  readonly typed: string
-  readonly onType: (typed: string) => void
+  readonly query: string
+  readonly onQueryChange: (query: string) => void
   readonly chosen: CommitChoice | null
   readonly onChoose: (choice: CommitChoice) => void
-  /** Enter, where nothing is marked in the list. */
+  /** Called on Enter if no option is highlighted. */
   readonly onEnter: () => void
   readonly onEscape: () => void
 }
 
-/** Branches and tags of one name part. */
-const mostRefs = 8
+/** Applies separately to matching branches and matching tags. */
+const MAX_REF_MATCHES = 8
 
-/** The newest commits; of all that the repository offers, what has `typed` in it, and else `typed` itself. */
-export function choicesFor(offers: CommitOffers | null, typed: string): CommitChoice[] {
-  const text = typed.trim()
+/** Returns the recent commits for an empty query. Otherwise returns the matches, or the query as a literal ref. */
+export function getChoices(offers: CommitSuggestions | null, query: string): CommitChoice[] {
+  const text = query.trim()
   const wanted = text.toLowerCase()
   const { commits = [], refs } = offers ?? {}
   const listed = commits
@@ -52,30 +52,30 @@ export function choicesFor(offers: CommitOffers | null, typed: string): CommitCh
     )
     .map((commit): CommitChoice => ({ ref: commit.commit, kind: 'commit', commit }))
   if (wanted === '') return listed
-  const named = (kind: 'branch' | 'tag', names: readonly string[] = []): CommitChoice[] =>
+  const matchRefs = (kind: 'branch' | 'tag', names: readonly string[] = []): CommitChoice[] =>
     names
       .filter((name) => name.toLowerCase().includes(wanted))
-      .slice(0, mostRefs)
+      .slice(0, MAX_REF_MATCHES)
       .map((ref) => ({ ref, kind, commit: null }))
-  const found = [...named('branch', refs?.branches), ...named('tag', refs?.tags), ...listed]
+  const found = [...matchRefs('branch', refs?.branches), ...matchRefs('tag', refs?.tags), ...listed]
   const isCommit = /^[0-9a-f]{4,40}$/.test(wanted)
   const isKnown = found.some(({ ref, kind }) => (kind === 'commit' ? ref.startsWith(wanted) : ref === text))
-  // An older commit, or whatever it is where the repository told nothing.
+  // Accept the hash of an older commit, or any text if the repository could not be read.
   const isUnlisted = !isKnown && (isCommit || offers === null)
   return isUnlisted ? [...found, { ref: text, kind: 'commit', commit: null }] : found
 }
 
 export function CommitPicker(props: CommitPickerProps) {
-  const { app, offers, isLoading, typed, onType, chosen, onChoose, onEnter, onEscape } = props
+  const { app, offers, isLoading, query, onQueryChange, chosen, onChoose, onEnter, onEscape } = props
   const combobox = useCombobox({ opened: true })
-  const choices = choicesFor(offers, typed)
+  const choices = getChoices(offers, query)
   const keyOf = ({ kind, ref }: CommitChoice): string => `${kind} ${ref}`
-  // What was marked may stand elsewhere by now.
+  // The options have changed, so the highlighted index is stale.
   useEffect(() => {
-    if (typed === '') combobox.resetSelectedOption()
+    if (query === '') combobox.resetSelectedOption()
     else combobox.selectFirstOption()
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [typed, offers])
+  }, [query, offers])
   return (
     <Combobox
       store={combobox}
@@ -88,10 +88,10 @@ export function CommitPicker(props: CommitPickerProps) {
       <Combobox.EventsTarget withExpandedAttribute>
         <TextInput
           aria-label="Commit, tag or branch"
-          placeholder="Find a commit, or enter another one, a tag or a branch"
+          placeholder="Search commits, or enter a hash, tag or branch"
           leftSection={<IconSearch size={15} stroke={1.6} aria-hidden />}
-          value={typed}
-          onChange={(event) => onType(event.currentTarget.value)}
+          value={query}
+          onChange={(event) => onQueryChange(event.currentTarget.value)}
           onKeyDown={(event) => {
             if (event.key === 'Escape') onEscape()
             if (event.key === 'Enter' && combobox.getSelectedOptionIndex() === -1) onEnter()
@@ -112,14 +112,14 @@ export function CommitPicker(props: CommitPickerProps) {
             <Row app={app} choice={choice} />
           </Combobox.Option>
         ))}
-        {isLoading && <LoadingRows label="Reading the newest commits" rows={5} />}
+        {isLoading && <LoadingRows label="Loading recent commits" rows={5} />}
         {choices.length === 0 && !isLoading && (
           <Combobox.Empty>
             {offers === null
               ? 'Enter a commit, a tag or a branch'
-              : typed === ''
+              : query === ''
                 ? 'The branch has no commits yet'
-                : `Nothing has “${typed.trim()}” in it`}
+                : `No matches for “${query.trim()}”`}
           </Combobox.Empty>
         )}
       </Combobox.Options>
@@ -135,7 +135,7 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
         <span className={classes.ref}>{ref}</span>
       </>
     )
-  const version = builtVersion(app, commit.commit)
+  const version = findBuiltVersion(app, commit.commit)
   return (
     <>
       <span className={classes.mono}>{commit.commit.slice(0, 7)}</span>
@@ -149,11 +149,11 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
       {version === undefined ? (
         <span />
       ) : version === currentVersion(app) ? (
-        <StatusWord status="ok">Live</StatusWord>
+        <StatusLabel status="ok">Live</StatusLabel>
       ) : version.image === app.next?.version.image ? (
-        <StatusWord status="busy">New</StatusWord>
+        <StatusLabel status="busy">New</StatusLabel>
       ) : (
-        <StatusWord status="done">Built</StatusWord>
+        <StatusLabel status="done">Built</StatusLabel>
       )}
     </>
   )

@@ -2,20 +2,29 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Route, Routes, Navigate } from 'react-router'
 import { expect, it } from 'vitest'
-import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { AppPage } from './AppPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
-const of = (digit: string, subject: string) => ({ commit: digit.repeat(40), subject, by: 'mia', at })
+const commitOf = (digit: string, subject: string) => ({ commit: digit.repeat(40), subject, by: 'mia', at })
 const version = (digit: string) => ({ image: `shop:${digit}`, commit: digit.repeat(12), at })
 const source = { url: 'https://git.lab/shop.git', ref: 'main', path: '' }
-const labels = recordLabel({ source, type: 'nodejs', port: 3000, versions: [version('b'), version('a')] })
+const labels = toAppRecordLabel({
+  source,
+  type: 'nodejs',
+  port: 3000,
+  versions: [version('b'), version('a')],
+})
 const offers = {
-  commits: [of('c', 'Round prices'), of('b', 'Print labels'), of('a', 'Fix focus')],
+  commits: [commitOf('c', 'Round prices'), commitOf('b', 'Print labels'), commitOf('a', 'Fix focus')],
   refs: { head: 'main', branches: ['main'], tags: ['v1.2'] },
 }
 const plan = {
@@ -31,18 +40,18 @@ const plan = {
   variables: [],
 }
 
-async function open(answers: Answers = {}) {
-  const page = drawCluster(
+async function open(answers: FakeHandlers = {}) {
+  const page = renderCluster(
     <Routes>
       <Route path="/apps/:app" element={<AppPage />} />
       <Route path="*" element={<Navigate to="/apps/shop" />} />
     </Routes>,
     {
-      picture: { services: [service({ id: 'shop', name: 'shop', image: 'shop:b', labels })] },
+      snapshot: { services: [service({ id: 'shop', name: 'shop', image: 'shop:b', labels })] },
       answers: {
         'apps.offers': () => offers,
         'apps.look': ({ ref }: { readonly ref: string }) => ({
-          ...(offers.commits.find(({ commit }) => commit === ref) ?? of('d', 'Version 1.2')),
+          ...(offers.commits.find(({ commit }) => commit === ref) ?? commitOf('d', 'Version 1.2')),
           plan,
           context: `files of ${ref}`,
           files: 1,
@@ -59,7 +68,7 @@ async function open(answers: Answers = {}) {
   return { page, dialog, field: dialog.getByRole('combobox', { name: 'Commit, tag or branch' }) }
 }
 
-it('switches to a commit that was built before, and builds any other, a tag too', async () => {
+it('switches to an already built commit, and builds any other commit or tag', async () => {
   const { page, dialog, field } = await open()
   const rows = await dialog.findAllByRole('option')
   expect(rows.map((row) => /Live|Built/.exec(row.textContent)?.[0])).toEqual([undefined, 'Live', 'Built'])
@@ -80,13 +89,13 @@ it('switches to a commit that was built before, and builds any other, a tag too'
   )
 })
 
-it('asks for the login that the repository wants, and takes a commit that is not listed', async () => {
+it('asks for repository credentials and accepts an unlisted commit', async () => {
   const { page, dialog, field } = await open({
     'apps.offers': () => {
-      throw new AppError('git.loginNeeded', 'The repository is private, or is not there.')
+      throw new AppError('git.loginNeeded', 'The repository is private or does not exist.')
     },
   })
-  expect(await dialog.findByRole('form', { name: 'Login for git.lab' })).toBeVisible()
+  expect(await dialog.findByRole('form', { name: 'Credentials for git.lab' })).toBeVisible()
   await userEvent.type(field, 'abc1234{Enter}')
   await waitFor(() => expect(page.inputsOf('apps.look')).toMatchObject([{ ref: 'abc1234' }]))
 })

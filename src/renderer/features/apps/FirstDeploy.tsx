@@ -1,11 +1,11 @@
-// An app that has no service yet: how its first build goes, or why it failed.
+// Shows the progress or failure of an app's first deploy, before its service exists.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { AppBuild } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -15,12 +15,12 @@ import { operationStatus } from '../operations/operationStatus.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Apps.module.css'
 import { BuildPanel } from './BuildPanel.tsx'
-import { buildWords } from './appWords.ts'
-import { rebuildOf } from './previews/PreviewOfPanel.tsx'
+import { buildStateLabels } from './appDisplay.ts'
+import { toRebuildAction } from './previews/PreviewDetailsPanel.tsx'
 
 export interface FirstDeployProps {
   readonly name: string
-  /** The latest deploy; undefined where this program has been started anew since. */
+  /** The latest deploy. Undefined if Swarmdeck has restarted since then. */
   readonly operation: Operation | undefined
   readonly build: AppBuild | undefined
 }
@@ -35,18 +35,18 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
       ? operationStatus(operation)
       : build === undefined
         ? { status: 'idle' as const, word: 'Not created' }
-        : buildWords[build.state]
+        : buildStateLabels[build.state]
   return (
     <DetailPage
       scrolls
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Apps', to: address.apps(connectionId) }}
           title={name}
           pill={<Pill status={status}>{word}</Pill>}
           actions={
             isRunning ? undefined : preview !== undefined ? (
-              <ActionButton action={rebuildOf(preview)}>Try again…</ActionButton>
+              <ActionButton action={toRebuildAction(preview)}>Try again…</ActionButton>
             ) : (
               <Button
                 component={Link}

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
 import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { NetworksField } from './NetworksField.tsx'
 
 const networks = [
@@ -27,8 +27,8 @@ function Field() {
   )
 }
 
-it('offers overlay networks, and tells by which names the app reaches the services there', async () => {
-  drawCluster(<Field />)
+it('lists overlay networks and the DNS names of the services on them', async () => {
+  renderCluster(<Field />)
   const field = screen.getByRole('combobox', { name: 'Networks' })
   await userEvent.click(field)
   expect(screen.getAllByRole('option').map(({ textContent }) => textContent)).toEqual([
@@ -37,7 +37,7 @@ it('offers overlay networks, and tells by which names the app reaches the servic
     'All networks of shop',
   ])
   await userEvent.type(field, 'back{ArrowDown}{Enter}')
-  // Two answer to “cache”.
+  // Two services share the alias “cache”.
   expect(field).toHaveAccessibleDescription('Reaches db, mail_cache and redis')
   await userEvent.type(field, 'of shop{ArrowDown}{Enter}')
   expect(field).toHaveAccessibleDescription('Reaches db, mail_cache, redis and web')

@@ -1,8 +1,8 @@
-// One address of an app: what answers there, its certificate, and what to do where something is missing.
+// Shows the status and certificate of one app address, with a hint if something is wrong.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import type { SiteAnswer } from '../../../shared/model/app.ts'
+import type { SiteCheck } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
@@ -10,16 +10,16 @@ import { siteQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { formatAge } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { useAtNow } from '../../ui/useNow.ts'
+import { useNowSelector } from '../../ui/useNow.ts'
 import classes from './Apps.module.css'
 import { SiteLink } from './SiteLink.tsx'
 
 interface SiteStateProps {
   readonly app: string
-  /** Null: its published port. */
+  /** Null checks the published port. */
   readonly domain: string | null
   readonly url: string
-  /** Whether a task of it runs. */
+  /** Whether the app has a running task. */
   readonly isRunning: boolean
 }
 
@@ -27,7 +27,9 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
   const { data, error, isFetching, refetch } = useQuery(
     siteQuery(useClient(), useConnectionId(), app, domain, isRunning),
   )
-  const certificate = useAtNow((now) => (data?.certificate ? certificateInWords(data.certificate, now) : ''))
+  const certificate = useNowSelector((now) =>
+    data?.certificate ? describeCertificate(data.certificate, now) : '',
+  )
   return (
     <div className={classes.site} aria-live="polite">
       <div className={classes.siteHead}>
@@ -62,9 +64,9 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
   )
 }
 
-/** As in `Let's Encrypt, valid 61 d, renews in 31 d`. */
-export function certificateInWords(
-  { issuer, staging, validTo, renewsAt }: NonNullable<SiteAnswer['certificate']>,
+/** Example: `Let's Encrypt, valid 61 d, renews in 31 d`. */
+export function describeCertificate(
+  { issuer, staging, validTo, renewsAt }: NonNullable<SiteCheck['certificate']>,
   now: number,
 ): string {
   const until = (iso: string): string => formatAge(new Date(now).toISOString(), Date.parse(iso))

@@ -1,11 +1,11 @@
-// Two versions of an app side by side: what share of the requests each has, how they do, and how that is changed.
+// Compares the live version with the canary and controls the traffic split between them.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { nextShare, shareStepMs, shareSteps } from '../../../shared/apps/appRecord.ts'
+import { nextShare, SHARE_STEP_MS, shareSteps } from '../../../shared/apps/appRecord.ts'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/metrics.ts'
 import { appErrorsQuery } from '../../api/queries.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -14,46 +14,49 @@ import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { useAtNow } from '../../ui/useNow.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { useNowSelector } from '../../ui/useNow.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { formatLoad, loadOfServices } from '../metrics/figureWords.ts'
+import { formatLoad, loadOfServices } from '../metrics/formatMetrics.ts'
 import classes from './Apps.module.css'
-import { currentVersion } from './appWords.ts'
-import { useRunAtOnce, useRunning } from './useApps.ts'
+import { currentVersion } from './appDisplay.ts'
+import { useRunWithoutConfirm, useRunningOperation } from './useApps.ts'
 
-type Next = NonNullable<App['next']>
+type Canary = NonNullable<App['next']>
 
 export function TrafficPanel({ app }: { readonly app: App }) {
   const { next } = app
-  const settling = useRunning(app.name, 'app.settle')
+  const finishing = useRunningOperation(app.name, 'app.settle')
   if (next === null) return null
-  if (settling !== undefined)
+  if (finishing !== undefined)
     return (
       <Panel title="Traffic">
-        <StatusWord status="busy">{settling.title}</StatusWord>
-        <p className={classes.faint}>{settling.detail}</p>
+        <StatusLabel status="busy">{finishing.title}</StatusLabel>
+        <p className={classes.faint}>{finishing.detail}</p>
       </Panel>
     )
   return <Traffic app={app} next={next} />
 }
 
-function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
+function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
   const blocked = useBlocked()
-  const change = useRunAtOnce()
-  const [starting, deploying] = [useRunning(app.name, 'app.beside'), useRunning(app.name, 'app.deploy')]
+  const change = useRunWithoutConfirm()
+  const [starting, deploying] = [
+    useRunningOperation(app.name, 'app.beside'),
+    useRunningOperation(app.name, 'app.deploy'),
+  ]
   const errors = useQuery(appErrorsQuery(useClient(), useConnectionId(), app.name)).data
   const old = currentVersion(app)
   const oldName = old?.commit.slice(0, 7) ?? 'the old version'
   const newName = next.version.commit.slice(0, 7)
   const { percent, grows } = next
   const isStarting = starting !== undefined || deploying !== undefined || next.running === 0
-  const unfit = isStarting ? 'The new version is still starting' : null
+  const notReadyReason = isStarting ? 'The new version is still starting' : null
   const send = (to: number, isGrowing = false): void =>
     change.mutate({ kind: 'app.share', app: app.name, percent: to, grows: isGrowing })
   const button = (text: string, to: number, isGrowing = false, isDone = percent === to) => (
-    <DisabledReason reason={blocked ?? (to === 0 ? null : unfit)}>
+    <DisabledReason reason={blocked ?? (to === 0 ? null : notReadyReason)}>
       <Button
         size="xs"
         variant="default"
@@ -64,18 +67,18 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
       </Button>
     </DisabledReason>
   )
-  const oldLoad = usePerTask(app.serviceId)
-  const newLoad = usePerTask(next.serviceId)
+  const oldLoad = useLoadPerTask(app.serviceId)
+  const newLoad = useLoadPerTask(next.serviceId)
   return (
     <Panel
       title="Traffic"
-      count="both versions run"
+      count="both versions running"
       action={
         <>
           {grows && percent < 100
-            ? button(`Hold at ${percent} %`, percent, false, false)
+            ? button(`Hold at ${percent}%`, percent, false, false)
             : percent < 100 &&
-              button('Raise step by step', percent === 0 ? nextShare(0) : percent, true, false)}
+              button('Increase gradually', percent === 0 ? nextShare(0) : percent, true, false)}
           {button(`All to ${oldName}`, 0)}
           {button(`All to ${newName}`, 100)}
         </>
@@ -83,16 +86,12 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
     >
       <div className={classes.trafficBody}>
         <div>
-          <div
-            className={classes.traffic}
-            role="img"
-            aria-label={`${percent} % of requests go to ${newName}`}
-          >
+          <div className={classes.traffic} role="img" aria-label={`${percent}% of requests go to ${newName}`}>
             {percent < 100 && <span data-version="old" style={{ flexGrow: 100 - percent }} />}
             {percent > 0 && <span data-version="new" style={{ flexGrow: percent }} />}
           </div>
           <div className={classes.sides}>
-            <Side
+            <VersionSummary
               kind="old"
               version={old}
               name={oldName}
@@ -102,7 +101,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
               errors={errors?.present}
               load={oldLoad}
             />
-            <Side
+            <VersionSummary
               kind="new"
               version={next.version}
               name={newName}
@@ -111,23 +110,29 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
               desired={next.desired}
               errors={errors?.next}
               load={newLoad}
-              than={oldLoad}
+              baseline={oldLoad}
             />
           </div>
         </div>
-        <Steps next={next} name={newName} why={blocked ?? unfit} isPending={change.isPending} onSend={send} />
+        <Steps
+          next={next}
+          name={newName}
+          disabledReason={blocked ?? notReadyReason}
+          isPending={change.isPending}
+          onSend={send}
+        />
       </div>
       {next.wentBack !== '' && (
         <p className={classes.wentBack}>
-          <StatusWord status="bad">{newName} lost its requests</StatusWord>{' '}
+          <StatusLabel status="bad">Traffic to {newName} was rolled back</StatusLabel>{' '}
           <RelativeTime at={next.since} suffix="ago" />. {next.wentBack}
         </p>
       )}
       <div className={classes.settle}>
         <p className={classes.faint}>
           {percent === 100
-            ? `No task restarts when shares change. ${oldName} is replaced after 30 min.`
-            : 'No task restarts when shares change.'}
+            ? `Changing the split restarts no tasks. ${oldName} is replaced after 30 min.`
+            : 'Changing the split restarts no tasks.'}
         </p>
         <ActionButton size="xs" action={{ kind: 'app.settle', app: app.name, keep: 'present' }}>
           Remove {newName}…
@@ -136,7 +141,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
           size="xs"
           isPrimary={percent === 100}
           action={{ kind: 'app.settle', app: app.name, keep: 'next' }}
-          unfit={unfit}
+          disabledReason={notReadyReason}
         >
           Replace {oldName}…
         </ActionButton>
@@ -146,35 +151,35 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
 }
 
 interface StepsProps {
-  readonly next: Next
+  readonly next: Canary
   readonly name: string
-  readonly why: string | null
+  readonly disabledReason: string | null
   readonly isPending: boolean
   readonly onSend: (percent: number) => void
 }
 
-/** The shares to choose from, with the time of each where they follow by themselves. */
-function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }: StepsProps) {
-  /** To the next step; it is taken within half a minute. */
-  const leftSeconds = useAtNow((now) =>
-    Math.max(0, Math.ceil((Date.parse(since) + shareStepMs - now) / 60_000) * 60),
+/** Lists the traffic percentages. During a gradual rollout, also shows when each one is due. */
+function Steps({ next: { percent, grows, since }, name, disabledReason, isPending, onSend }: StepsProps) {
+  /** Time until the next step, which is applied within 30 seconds of being due. */
+  const remainingSeconds = useNowSelector((now) =>
+    Math.max(0, Math.ceil((Date.parse(since) + SHARE_STEP_MS - now) / 60_000) * 60),
   )
   const following = nextShare(percent)
   const timeOf = (step: number) => {
     if (step === percent) return <RelativeTime at={since} prefix="for" />
     if (!grows || step < following) return null
     const steps = shareSteps.indexOf(step) - shareSteps.indexOf(following)
-    const seconds = leftSeconds + steps * (shareStepMs / 1000)
+    const seconds = remainingSeconds + steps * (SHARE_STEP_MS / 1000)
     return seconds === 0 ? 'now' : `in ${formatSeconds(seconds)}`
   }
   return (
-    <section className={classes.steps} aria-label="Shares">
+    <section className={classes.steps} aria-label="Traffic split">
       <p className={classes.faint}>Requests to {name}</p>
       <ul>
         {shareSteps.map((step) => (
           <li key={step}>
             <StatusGlyph status={step === percent ? 'ok' : step < percent ? 'done' : 'idle'} />
-            <DisabledReason reason={why}>
+            <DisabledReason reason={disabledReason}>
               <Button
                 size="xs"
                 variant="subtle"
@@ -182,7 +187,7 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
                 disabled={isPending || step === percent}
                 onClick={() => onSend(step)}
               >
-                {step} %
+                {step}%
               </Button>
             </DisabledReason>
             <span>{timeOf(step)}</span>
@@ -190,52 +195,64 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
         ))}
       </ul>
       <p className={classes.faint}>
-        Goes back by itself if a new task ends, or if error lines double and exceed 10 a minute.
+        Traffic is rolled back automatically if a new task exits, or if error lines double and exceed 10 per
+        minute.
       </p>
     </section>
   )
 }
 
-interface PerTask {
+interface TaskLoad {
   readonly cpu: number | null
   readonly memory: number | null
 }
 
-function usePerTask(serviceId: string): PerTask {
-  const load = loadOfServices([serviceId], useFigures())
+function useLoadPerTask(serviceId: string): TaskLoad {
+  const load = loadOfServices([serviceId], useMetrics())
   const share = (value: number | null): number | null =>
     value === null || load === null ? null : value / load.measured
   return { cpu: share(load?.cpuPercent ?? null), memory: share(load?.memoryUsed ?? null) }
 }
 
-interface SideProps {
+interface VersionSummaryProps {
   readonly kind: 'old' | 'new'
   readonly version: AppVersion | undefined
   readonly name: string
   readonly percent: number
   readonly running: number
   readonly desired: number
-  /** In the last minute; null: its log cannot be read. */
+  /** Error lines in the last minute. Null if the log cannot be read. */
   readonly errors: number | null | undefined
-  readonly load: PerTask
-  /** What it is compared with. */
-  readonly than?: PerTask
+  readonly load: TaskLoad
+  readonly baseline?: TaskLoad
 }
 
-/** Percent that are worth a word. */
-const worthTelling = 10
+/** Smaller differences in memory use are not shown. */
+const MIN_DIFFERENCE_PERCENT = 10
 
-function Side({ kind, version, name, percent, running, desired, errors, load, than }: SideProps) {
-  const unmeasured = running === 0 ? 'No task runs' : 'Not measured yet'
-  const more =
-    load.memory === null || !than?.memory ? 0 : Math.round((100 * (load.memory - than.memory)) / than.memory)
+function VersionSummary({
+  kind,
+  version,
+  name,
+  percent,
+  running,
+  desired,
+  errors,
+  load,
+  baseline,
+}: VersionSummaryProps) {
+  const unmeasured = running === 0 ? 'No running tasks' : 'Not measured yet'
+  const memoryChange =
+    load.memory === null || !baseline?.memory
+      ? 0
+      : Math.round((100 * (load.memory - baseline.memory)) / baseline.memory)
   return (
     <section aria-label={name}>
       <div className={classes.sideHead}>
         <span className={classes.swatch} data-version={kind} aria-hidden="true" />
         <strong>{kind === 'old' ? 'Old' : 'New'}</strong>
         <span className={classes.mono}>{name}</span>
-        <b>{percent} %</b>
+        <b>{percent}%</b>
       </div>
       <p className={classes.faint}>{version?.subject ?? ''}</p>
       <dl className={classes.sideFacts}>
@@ -248,15 +265,16 @@ function Side({ kind, version, name, percent, running, desired, errors, load, th
           {errors === undefined || errors === null ? (
             <UnknownValue reason={errors === null ? 'Its log cannot be read' : 'Not counted yet'} />
           ) : (
-            `${errors} a minute`
+            `${errors} per minute`
           )}
         </dd>
-        <dt>CPU a task</dt>
+        <dt>CPU per task</dt>
         <dd>{load.cpu === null ? <UnknownValue reason={unmeasured} /> : `${formatLoad(load.cpu)} cores`}</dd>
-        <dt>Memory a task</dt>
-        <dd data-more={more >= worthTelling || undefined}>
+        <dt>Memory per task</dt>
+        <dd data-more={memoryChange >= MIN_DIFFERENCE_PERCENT || undefined}>
           {load.memory === null ? <UnknownValue reason={unmeasured} /> : formatBytes(load.memory)}
-          {Math.abs(more) >= worthTelling && `, ${more > 0 ? '+' : '−'}${Math.abs(more)} %`}
+          {Math.abs(memoryChange) >= MIN_DIFFERENCE_PERCENT &&
+            `, ${memoryChange > 0 ? '+' : '−'}${Math.abs(memoryChange)}%`}
         </dd>
       </dl>
     </section>

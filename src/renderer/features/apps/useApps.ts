@@ -1,4 +1,4 @@
-// What the pages of apps ask for, and how the newest commit of one is deployed.
+// Queries and mutations shared by the app pages.
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -6,8 +6,8 @@ import type { App, AppBuild, AppCommits } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../api/cluster.ts'
 import { appBuildsQuery, appCommitsQuery, keys } from '../../api/queries.ts'
-import { useAct } from '../actions/useAct.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { notifyError } from '../connections/notifyError.ts'
 
 const none: readonly never[] = []
 
@@ -17,52 +17,57 @@ export const useAppCommits = (): readonly AppCommits[] =>
 export const useAppBuilds = (): readonly AppBuild[] =>
   useQuery(appBuildsQuery(useClient(), useConnectionId())).data ?? none
 
-/** What is under way with an app; undefined where nothing of that kind is. */
-export function useRunning(app: string, kind: 'app.deploy' | 'app.beside' | 'app.settle') {
+export function useRunningOperation(app: string, kind: 'app.deploy' | 'app.beside' | 'app.settle') {
   const connectionId = useConnectionId()
   return useOperations().find(
-    ({ state, action, connectionId: on }) =>
-      state === 'running' && on === connectionId && action.kind === kind && action.app === app,
+    ({ state, action, connectionId: operationConnectionId }) =>
+      state === 'running' &&
+      operationConnectionId === connectionId &&
+      action.kind === kind &&
+      action.app === app,
   )
 }
 
-/** Under way or ended; undefined where this program knows of none. */
-export function useLatest(app: string, kind: 'app.deploy' | 'app.remove') {
+/** Includes finished operations, as long as this process still knows about them. */
+export function useLatestOperation(app: string, kind: 'app.deploy' | 'app.remove') {
   const connectionId = useConnectionId()
   return useOperations()
     .filter(
-      ({ action, connectionId: on }) => on === connectionId && action.kind === kind && action.app === app,
+      ({ action, connectionId: operationConnectionId }) =>
+        operationConnectionId === connectionId && action.kind === kind && action.app === app,
     )
     .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt))[0]
 }
 
-/** Asks the repository now; what the page shows follows. */
-export function useLookUp(app: string) {
+/** Checks the repository for new commits now and refreshes the app queries. */
+export function useCheckCommits(app: string) {
   const client = useClient()
   const connectionId = useConnectionId()
   const cache = useQueryClient()
   return useMutation({
     mutationFn: () => client.apps.lookUp({ connectionId, app }),
-    onError: tellFailure,
+    onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.apps(connectionId) }),
   })
 }
 
-/** Reads the repository and asks whether a commit of it shall be deployed: the one that is named, else the newest. */
+/** Inspects the given ref, or the latest commit if null, and opens the deploy confirmation. */
 export function useDeployCommit(app: App) {
   const client = useClient()
-  const act = useAct()
+  const act = useActionDialog()
   return useMutation({
     mutationFn: (ref: string | null) =>
       client.apps.look({ ...app.source, ref: ref ?? app.source.ref, type: app.type, port: app.port }),
-    onSuccess: (found) => act(deployOf(app, found)),
+    onSuccess: (found) => act(toDeployAction(app, found)),
   })
 }
 
-type Found = Awaited<ReturnType<Client['apps']['look']>>
+type InspectedSource = Awaited<ReturnType<Client['apps']['look']>>
 
-/** What was found in its repository, as the next version of an app. */
-export const deployOf = (app: App, { plan, context, commit, subject }: Found): ActionInput => ({
+export const toDeployAction = (
+  app: App,
+  { plan, context, commit, subject }: InspectedSource,
+): ActionInput => ({
   kind: 'app.deploy',
   app: app.name,
   source: app.source,
@@ -75,12 +80,12 @@ export const deployOf = (app: App, { plan, context, commit, subject }: Found): A
   port: app.port,
 })
 
-/** Runs an action that needs no question: nothing restarts. */
-export function useRunAtOnce() {
+/** For actions that restart nothing and therefore need no confirmation. */
+export function useRunWithoutConfirm() {
   const client = useClient()
   const connectionId = useConnectionId()
   return useMutation({
     mutationFn: (action: ActionInput) => client.actions.run({ connectionId, action }),
-    onError: tellFailure,
+    onError: notifyError,
   })
 }

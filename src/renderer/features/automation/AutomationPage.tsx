@@ -1,4 +1,4 @@
-// What runs by itself in this cluster, when next, and how it went.
+// Lists the cluster's automation rules with their last and next runs.
 import { Button, Menu, Switch } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -12,19 +12,19 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
 import { CronjobProposals } from './CronjobProposals.tsx'
 import { openRule } from './EditRule.tsx'
 import { openNewRule } from './NewRule.tsx'
-import { Proposals } from './Proposals.tsx'
-import { RunsOn } from './RunsOn.tsx'
+import { SuggestedRules } from './SuggestedRules.tsx'
+import { RuleHostStatus } from './RuleHostStatus.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
 import { RulePane } from './RulePane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
-import { useStacksBlock } from '../people/useOwnStacks.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
 
-const none: readonly RuleRow[] = []
+const NO_RULES: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
 const nameOf = ({ name }: RuleRow): string => name
 const byState = { column: 'state', descending: false } as const
@@ -39,7 +39,7 @@ function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly 
   const store = useClusterStore()
   const blocked = useRoleBlock()
   const [action] = rule.actions
-  const run = () => client.automation.run({ id: rule.id }).then(onShowRuns, tellFailure)
+  const run = () => client.automation.run({ id: rule.id }).then(onShowRuns, notifyError)
   return (
     <>
       <Menu.Item onClick={onShowRuns}>Show runs</Menu.Item>
@@ -71,9 +71,9 @@ export function AutomationPage() {
   )
   const alerts = useAlertRules().data?.rules
   const columns = useMemo(() => ruleColumns(alerts ?? []), [alerts])
-  const rows = value?.rules ?? none
+  const rows = value?.rules ?? NO_RULES
   const blocked = useRoleBlock()
-  const beyond = useStacksBlock()
+  const stacksBlocked = useStacksBlock()
   const [params, setParams] = useSearchParams()
   const shownId = params.get('rule')
   const showRuns = useCallback(
@@ -95,14 +95,14 @@ export function AutomationPage() {
   const followedStacks = rows.flatMap(({ when, actions: [action] }) =>
     when.kind === 'commit' && action?.kind === 'stack.deployNewest' ? action.stack : [],
   )
-  const follow = (on: boolean) => client.automation.followLabels({ connectionId, on }).catch(tellFailure)
+  const follow = (on: boolean) => client.automation.followLabels({ connectionId, on }).catch(notifyError)
   const labels = (
     <Switch
       size="xs"
       label="Follow autoscaler labels"
-      title="Scales services by load that have the label swarm.autoscaler=true."
+      title="Autoscales services that have the label swarm.autoscaler=true."
       checked={value?.followsLabels === true}
-      disabled={value === null || (blocked ?? beyond) !== null}
+      disabled={value === null || (blocked ?? stacksBlocked) !== null}
       onChange={(event) => void follow(event.currentTarget.checked)}
     />
   )
@@ -110,7 +110,7 @@ export function AutomationPage() {
     <DisabledReason reason={blocked}>
       <Button
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
-        onClick={() => openNewRule({ picture: store.get(), followedStacks })}
+        onClick={() => openNewRule({ cluster: store.get(), followedStacks })}
       >
         New rule
       </Button>
@@ -135,18 +135,18 @@ export function AutomationPage() {
       paneControl={{ id: rows.some(({ id }) => id === shownId) ? shownId : null, onChange: showRuns }}
       note={
         <>
-          <RunsOn missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
+          <RuleHostStatus missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
             {labels}
-          </RunsOn>
+          </RuleHostStatus>
           <CronjobProposals rules={rows} />
         </>
       }
       create={create}
       error={error}
-      loading={value === null ? 'Reading the rules' : null}
+      loading={value === null ? 'Loading rules' : null}
       empty={
-        <EmptyState title="Nothing runs by itself yet" action={<Proposals />}>
-          A rule does what you would do by hand, on a schedule or when something happens.
+        <EmptyState title="No automation rules yet" action={<SuggestedRules />}>
+          A rule runs actions for you, on a schedule or in response to an event.
         </EmptyState>
       }
     />

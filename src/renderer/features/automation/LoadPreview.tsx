@@ -1,4 +1,4 @@
-// What a rule by load would have done in the past, told while it is edited: the load and the replicas it would have run.
+// Charts the past load and the replicas that the rule being edited would have run.
 import { SegmentedControl } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
@@ -11,66 +11,65 @@ import { LinePlot } from '../../ui/chart/LinePlot.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import classes from './Automation.module.css'
 
-/** What is scaled. */
-export interface Scaled {
+export interface ScaleTarget {
   readonly connectionId: string
   readonly service: string
 }
 
-const typingMs = 300
+const DEBOUNCE_MS = 300
 const ranges = [
   { value: 'day', label: '24 h' },
   { value: 'week', label: '7 d' },
 ] as const
 
-export function LoadPreview({ connectionId, service, when }: Scaled & { readonly when: ByLoad }) {
+export function LoadPreview({ connectionId, service, when }: ScaleTarget & { readonly when: ByLoad }) {
   const [range, setRange] = useState<'day' | 'week'>('day')
-  const [asked] = useDebouncedValue(JSON.stringify(when), typingMs)
+  const [debouncedTrigger] = useDebouncedValue(JSON.stringify(when), DEBOUNCE_MS)
   const { data, error } = useQuery({
-    ...loadPreviewQuery(useClient(), connectionId, service, asked, range),
+    ...loadPreviewQuery(useClient(), connectionId, service, debouncedTrigger, range),
     placeholderData: keepPreviousData,
   })
   return (
-    <div className={classes.past} aria-live="polite">
+    <div className={classes.history} aria-live="polite">
       <div>
         <span>
           {error !== null
-            ? `What it would have done is not known: ${errorData(error).message}`
+            ? `The preview is unavailable: ${errorData(error).message}`
             : data === undefined
-              ? 'Reading the history…'
-              : inWords(data, range)}
+              ? 'Loading history…'
+              : describePreview(data, range)}
         </span>
         <SegmentedControl
           size="xs"
-          aria-label="Past"
+          aria-label="Time range"
           data={[...ranges]}
           value={range}
           onChange={(value) => setRange(value)}
         />
       </div>
-      {data !== undefined && isKnown(data) && <Past past={data} />}
+      {data !== undefined && hasData(data) && <HistoryChart preview={data} />}
     </div>
   )
 }
 
-const isKnown = ({ needed }: Preview): boolean => needed.some((value) => value !== null)
+const hasData = ({ needed }: Preview): boolean => needed.some((value) => value !== null)
 
-function inWords(past: Preview, range: 'day' | 'week'): string {
-  if (!isKnown(past)) return 'Nothing is recorded yet to try it on.'
-  const { replicas } = past
-  const [least, most] = [Math.min(...replicas), Math.max(...replicas)]
-  const changes = replicas.filter((count, at) => at > 0 && count !== replicas[at - 1]).length
+function describePreview(preview: Preview, range: 'day' | 'week'): string {
+  if (!hasData(preview)) return 'No metrics have been recorded yet for a preview.'
+  const { replicas } = preview
+  const [min, max] = [Math.min(...replicas), Math.max(...replicas)]
+  const changes = replicas.filter((count, index) => index > 0 && count !== replicas[index - 1]).length
   const span = range === 'day' ? 'the last 24 h' : 'the last 7 d'
-  return least === most
-    ? `In ${span}, it would have kept ${formatPlural(least, 'replica')}.`
-    : `In ${span}, it would have run ${least} to ${most} replicas, with ${formatPlural(changes, 'change')}.`
+  return min === max
+    ? `In ${span}, it would have kept ${formatPlural(min, 'replica')}.`
+    : `In ${span}, it would have run ${min} to ${max} replicas, with ${formatPlural(changes, 'change')}.`
 }
 
-function Past({ past: { times, needed, replicas } }: { readonly past: Preview }) {
+function HistoryChart({ preview: { times, needed, replicas } }: { readonly preview: Preview }) {
   const lines = useMemo(
     () => [
-      { values: needed, colour: 'chart-3' as const, dashed: false },
-      { values: replicas, colour: 'accent' as const, dashed: true },
+      { values: needed, color: 'chart-3' as const, dashed: false },
+      { values: replicas, color: 'accent' as const, dashed: true },
     ],
     [needed, replicas],
   )
@@ -83,7 +82,7 @@ function Past({ past: { times, needed, replicas } }: { readonly past: Preview })
       </div>
       <figcaption>
         <span data-line="load">Load, in replicas</span>
-        <span data-line="replicas">Replicas by this rule</span>
+        <span data-line="replicas">Replicas with this rule</span>
         <span>up to {top}</span>
       </figcaption>
     </figure>

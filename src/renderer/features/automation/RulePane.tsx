@@ -13,20 +13,20 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatSeconds } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
 import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { CommandOutput } from '../terminals/CommandOutput.tsx'
 import { openRule } from './EditRule.tsx'
 import type { RuleRow } from './ruleColumns.tsx'
 import { ProblemNotice } from './ruleProblems.tsx'
-import { formatDay, stateOf } from './whenWords.ts'
+import { formatDay, stateOf } from './ruleLabels.ts'
 import classes from './Automation.module.css'
 
-const OUTCOMES: Readonly<Record<AutomationRun['outcome'], StatusAndWord>> = {
+const OUTCOMES: Readonly<Record<AutomationRun['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
   done: { status: 'ok', word: 'Done' },
   failed: { status: 'bad', word: 'Failed' },
@@ -58,7 +58,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
         <>
           {!isByLoad && (
             <DisabledReason reason={blocked ?? (isRunning ? 'The rule is running' : null)}>
-              <Button variant="default" onClick={() => void client.automation.run({ id }).catch(tellFailure)}>
+              <Button variant="default" onClick={() => void client.automation.run({ id }).catch(notifyError)}>
                 Run now
               </Button>
             </DisabledReason>
@@ -76,7 +76,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
       <div className={classes.runs}>
         <ProblemNotice rule={rule} />
         {error !== null && <ErrorNotice error={error} title="The runs could not be read." />}
-        {value === null && error === null && <LoadingRows label="Reading the runs" rows={3} />}
+        {value === null && error === null && <LoadingRows label="Loading runs" rows={3} />}
         {value?.runs.length === 0 && (
           <p className={classes.noRuns}>
             <b>No runs yet.</b> {describeFirstRun(rule)}
@@ -95,7 +95,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
 
 function describeFirstRun({ on, when, nextAt }: RuleRow): string {
   if (!on) return 'The rule is off.'
-  if (when.kind === 'alert') return 'The rule runs when its alert starts.'
+  if (when.kind === 'alert') return 'The rule runs when its alert fires.'
   if (when.kind === 'commit') return 'The rule runs on the next commit that changes the stack.'
   if (when.kind === 'load') return 'The rule runs when the load needs more or fewer replicas.'
   return nextAt === null ? '' : `The first run is on ${formatDay(nextAt, when.timeZone)} (${when.timeZone}).`
@@ -107,7 +107,7 @@ function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest
     <details open={isNewest}>
       <summary>
         <IconChevronRight size={14} stroke={1.6} aria-hidden />
-        <StatusWord status={OUTCOMES[outcome].status}>{OUTCOMES[outcome].word}</StatusWord>
+        <StatusLabel status={OUTCOMES[outcome].status}>{OUTCOMES[outcome].word}</StatusLabel>
         <RelativeTime at={beganAt} suffix="ago" />
         <span>{detail === '' ? why : detail}</span>
         <span>{exitCode !== undefined && `exit code ${exitCode}`}</span>

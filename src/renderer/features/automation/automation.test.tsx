@@ -7,7 +7,11 @@ import { AppError } from '../../../shared/errors.ts'
 import { automationState } from '../../../shared/model/automation.ts'
 import { address } from '../../api/addresses.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { AutomationPage } from './AutomationPage.tsx'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }
@@ -60,10 +64,10 @@ const preview = {
   asOf: '2026-01-01T10:00:00.000Z',
 }
 
-function draw(fields: object = {}, answers: Answers = {}, page = <AutomationPage />) {
+function renderPage(fields: object = {}, answers: FakeHandlers = {}, page = <AutomationPage />) {
   const rule = ruleWith(fields)
-  return drawCluster(page, {
-    picture: { services },
+  return renderCluster(page, {
+    snapshot: { services },
     answers: {
       'automation.watch': () => [{ rules: [rule], runs: rule.last ? [rule.last] : [], followsLabels: false }],
       'automation.readSchedule': ({ timeZone }: { timeZone: string }) => ({ ...when, timeZone, next: [] }),
@@ -88,8 +92,8 @@ async function fill(label: string, text: string): Promise<void> {
   await user.clear(await screen.findByLabelText(label, { selector: 'input, textarea' }))
   await user.paste(text)
 }
-async function edit(fields: object = {}, answers: Answers = {}) {
-  const { inputsOf } = draw(fields, answers)
+async function edit(fields: object = {}, answers: FakeHandlers = {}) {
+  const { inputsOf } = renderPage(fields, answers)
   await user.click(await screen.findByLabelText('Actions on Nightly'))
   await press('Edit…')
   return () => inputsOf('automation.change')
@@ -98,7 +102,7 @@ const runs = () => screen.findByLabelText('Runs of Nightly')
 
 describe('the runs of a rule', () => {
   it('open on a click, with the reason, exit code and output', async () => {
-    draw({ last: failedRun })
+    renderPage({ last: failedRun })
     await user.click(await screen.findByText('Nightly'))
     const pane = await runs()
     expect(await within(pane).findByText('no such table')).toBeVisible()
@@ -107,7 +111,7 @@ describe('the runs of a rule', () => {
   })
 
   it('open with Enter and from the menu, and say when the first run is', async () => {
-    draw()
+    renderPage()
     ;(await screen.findByText('Nightly')).closest('tr')?.focus()
     await user.keyboard('{Enter}')
     await within(await runs()).findByText(/3 January, 03:00 \(Asia\/Tokyo\)/)
@@ -125,7 +129,7 @@ describe('the runs of a rule', () => {
       return <AutomationPage />
     }
     const problem = { code: 'tokenRevoked', text: 'Token gone', since: failedRun.beganAt }
-    const { inputsOf } = draw({ on: false, problem }, {}, <Linked />)
+    const { inputsOf } = renderPage({ on: false, problem }, {}, <Linked />)
     await runs()
     expect(await screen.findByRole('row', { name: /^Blocked/ })).toHaveTextContent('Token gone')
     await press('Take over and turn on')
@@ -161,7 +165,7 @@ describe('the rule editor', () => {
     await choose('Time zone', 'UTC')
     await choose('Services', 'api')
     await press('Change…')
-    await fill('Replicas of each', '7')
+    await fill('Replicas per service', '7')
     await press('Apply')
     await press('Save')
     const actions = ['web', 'api'].map((name) => ({ ...scale, service: name, replicas: 7 }))
@@ -226,7 +230,7 @@ describe('the rule editor', () => {
     ])
   })
 
-  it('shows a refusal at its action', async () => {
+  it('shows a validation error next to its action', async () => {
     const refuse = () => Promise.reject(new AppError('input.invalid', 'Refused.', { field: 'actions.1' }))
     await edit(
       { actions: [scale, { kind: 'service.restart', service: 'api' }] },
@@ -238,7 +242,7 @@ describe('the rule editor', () => {
     expect(screen.getByLabelText('Name')).toHaveValue('Daily')
   })
 
-  it('refuses a rule by load that does more than scale one service', async () => {
+  it('rejects a load rule that does more than scale one service', async () => {
     const changes = await edit({ when: { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 4 } })
     await press('Add action…')
     await choose('What it does', 'Free space')
@@ -278,7 +282,7 @@ describe('New rule', () => {
       { when: { kind: 'commit' }, actions: [{ stack: 'shop' }] },
     ],
   ] as const)('offers "%s"', async (choice, [label, target], draft) => {
-    const { inputsOf } = draw({}, { 'stacks.revisions': () => revisions })
+    const { inputsOf } = renderPage({}, { 'stacks.revisions': () => revisions })
     await press('New rule')
     await choose('What it does', choice)
     await choose(label, target)
@@ -288,7 +292,7 @@ describe('New rule', () => {
   })
 
   it('lets the user choose what "Free space" removes', async () => {
-    const { inputsOf } = draw()
+    const { inputsOf } = renderPage()
     await press('New rule')
     await choose('What it does', 'Free space')
     await press('Next')
@@ -306,7 +310,7 @@ describe('New rule', () => {
       { service: 'report', label: '0 3 * * *', rule, problem: null },
       { service: 'broken', label: '', rule: null, problem: 'No schedule.' },
     ]
-    const { inputsOf } = draw(
+    const { inputsOf } = renderPage(
       {},
       { 'automation.cronjobProposals': () => ({ proposals, warning: 'Runs twice.' }) },
     )

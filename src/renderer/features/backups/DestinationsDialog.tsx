@@ -1,8 +1,8 @@
-// All destinations: how each is, what it holds, and its form.
+// Lists, adds, edits and removes backup destinations.
 import { Button } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { DestinationState } from '../../../shared/model/backupReading.ts'
+import type { DestinationState } from '../../../shared/model/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -10,25 +10,29 @@ import { formatBytes, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { Barred } from '../../ui/Barred.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import typography from '../../ui/typography.module.css'
-import { useProgramBlock } from '../actions/useBlocked.ts'
-import { placeWords } from './backupWords.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { formatLocation } from './backupLabels.ts'
 import { DestinationForm } from './DestinationForm.tsx'
 import { useDemoBlock } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 const destinationsKey = ['backupDestinations'] as const
 
-/** @param onChanged after each change @param isFirst begins with the form of a new one */
-export function openDestinations(connectionId: string, onChanged: () => void, isFirst = false): void {
+export function openDestinations(connectionId: string, onChanged: () => void, startWithForm = false): void {
   openDialog(
-    isFirst ? 'Where to keep backups' : 'Destinations',
+    startWithForm ? 'Where to keep backups' : 'Destinations',
     ({ close }) => (
-      <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} isFirst={isFirst} />
+      <Destinations
+        connectionId={connectionId}
+        onChanged={onChanged}
+        onClose={close}
+        startWithForm={startWithForm}
+      />
     ),
     600,
   )
@@ -38,10 +42,10 @@ interface DestinationsProps {
   readonly connectionId: string
   readonly onChanged: () => void
   readonly onClose: () => void
-  readonly isFirst: boolean
+  readonly startWithForm: boolean
 }
 
-function Destinations({ connectionId, onChanged, onClose, isFirst }: DestinationsProps) {
+function Destinations({ connectionId, onChanged, onClose, startWithForm }: DestinationsProps) {
   const client = useClient()
   const queryClient = useQueryClient()
   const list = useQuery({
@@ -49,11 +53,11 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
     queryFn: () => client.backups.destinations({ connectionId }),
   })
   const demoBlock = useDemoBlock(connectionId)
-  const blocked = useProgramBlock() ?? demoBlock
+  const blocked = useGlobalRoleBlock() ?? demoBlock
   const [edited, setEdited] = useState<DestinationState | 'new' | null>(
-    isFirst && blocked === null ? 'new' : null,
+    startWithForm && blocked === null ? 'new' : null,
   )
-  const changed = () => {
+  const handleChange = () => {
     void queryClient.invalidateQueries({ queryKey: destinationsKey })
     onChanged()
   }
@@ -62,20 +66,20 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
       <DestinationForm
         destination={edited === 'new' ? null : edited}
         onSaved={() => {
-          changed()
-          if (isFirst) onClose()
+          handleChange()
+          if (startWithForm) onClose()
           else setEdited(null)
         }}
-        onCancel={() => (isFirst ? onClose() : setEdited(null))}
+        onCancel={() => (startWithForm ? onClose() : setEdited(null))}
       />
     )
   return (
     <div className={classes.form}>
       {list.error !== null && <ErrorNotice error={errorData(list.error)} />}
-      {list.isPending && <LoadingRows label="Reading the destinations" rows={2} />}
-      {list.data?.length === 0 && <p className={classes.intro}>There is none yet.</p>}
+      {list.isPending && <LoadingRows label="Loading destinations" rows={2} />}
+      {list.data?.length === 0 && <p className={classes.intro}>No destinations yet.</p>}
       {list.data !== undefined && list.data.length > 0 && (
-        <Barred reason={blocked}>
+        <DisabledFieldset reason={blocked}>
           <ul className={classes.destinations} aria-label="Destinations">
             {list.data.map((each) => (
               <Destination
@@ -83,14 +87,14 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
                 destination={each}
                 onEdit={() => setEdited(each)}
                 onRemove={() => {
-                  client.backups.removeDestination({ name: each.name }).then(changed).catch(tellFailure)
+                  client.backups.removeDestination({ name: each.name }).then(handleChange).catch(notifyError)
                 }}
               />
             ))}
           </ul>
-        </Barred>
+        </DisabledFieldset>
       )}
-      <div className={classes.foot}>
+      <div className={classes.footer}>
         <span className={classes.note} />
         <Button variant="default" size="md" onClick={onClose}>
           Close
@@ -113,18 +117,18 @@ interface DestinationProps {
 
 function Destination({ destination, onEdit, onRemove }: DestinationProps) {
   const { name, encrypted, problem, seenAt, copies, storedBytes } = destination
-  const [isAsking, setAsking] = useState(false)
-  if (isAsking)
+  const [isConfirming, setConfirming] = useState(false)
+  if (isConfirming)
     return (
       <li>
         <div className={classes.destination} role="alert">
           <strong>Remove {name}?</strong>
           <span>
-            Its backups stay where they are, but are no longer listed.
-            {encrypted && ' Swarmdeck forgets the passphrase: without it, nobody can restore them.'}
+            Its backups are not deleted, but are no longer listed.
+            {encrypted && ' The saved passphrase is deleted. Without it, the backups cannot be restored.'}
           </span>
         </div>
-        <Button key="keep" size="xs" variant="default" onClick={() => setAsking(false)} autoFocus>
+        <Button key="keep" size="xs" variant="default" onClick={() => setConfirming(false)} autoFocus>
           Keep
         </Button>
         <Button key="remove" size="xs" color="red" aria-label={`Remove ${name}`} onClick={onRemove}>
@@ -136,26 +140,26 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
     <li>
       <div className={classes.destination}>
         <strong>{name}</strong>
-        <span>{placeWords(destination)}</span>
+        <span>{formatLocation(destination)}</span>
         <span className={typography.faint}>
           {copies === 0 ? 'No backups' : `${formatPlural(copies, 'backup')}, ${formatBytes(storedBytes)}`}
           {encrypted && ', encrypted'}
           {seenAt !== null && (
             <>
-              , seen <RelativeTime at={seenAt} suffix="ago" />
+              , last seen <RelativeTime at={seenAt} suffix="ago" />
             </>
           )}
         </span>
         {problem !== null && (
-          <StatusWord status="bad">
+          <StatusLabel status="bad">
             {problem.message} {problem.hint}
-          </StatusWord>
+          </StatusLabel>
         )}
       </div>
       <Button size="xs" variant="default" aria-label={`Edit ${name}`} onClick={onEdit}>
         Edit…
       </Button>
-      <Button size="xs" variant="default" aria-label={`Remove ${name}`} onClick={() => setAsking(true)}>
+      <Button size="xs" variant="default" aria-label={`Remove ${name}`} onClick={() => setConfirming(true)}>
         Remove…
       </Button>
     </li>

@@ -1,43 +1,49 @@
-// The columns of the table of backups.
 import { Button } from '@mantine/core'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
-import { keptIn, kindWords, lastGood, lastTest, stateOrder, stateWords } from './backupWords.ts'
+import {
+  formatDestinations,
+  formatDataKind,
+  findLastGoodBackup,
+  findLastTest,
+  stateOrder,
+  getDataStatus,
+} from './backupLabels.ts'
 import classes from './Backups.module.css'
 
-interface Deeds {
-  /** Why nothing can be done now; null: it can. */
+interface ColumnActions {
+  /** Why the actions are disabled, or null if they are enabled. */
   readonly blocked: string | null
-  readonly onBackUp: (data: BackedData) => void
-  readonly onAcceptSize: (data: BackedData) => void
-  readonly onRestore: (data: BackedData) => void
+  readonly onBackUp: (data: DataWithBackups) => void
+  readonly onAcceptSize: (data: DataWithBackups) => void
+  readonly onRestore: (data: DataWithBackups) => void
 }
 
-const sizeOf = ({ sizeBytes, copies }: BackedData): number | null => copies[0]?.bytes ?? sizeBytes
+const sizeOf = ({ sizeBytes, copies }: DataWithBackups): number | null => copies[0]?.bytes ?? sizeBytes
 
 export const backupColumns = ({
   blocked,
   onBackUp,
   onAcceptSize,
   onRestore,
-}: Deeds): readonly Column<BackedData>[] => [
+}: ColumnActions): readonly Column<DataWithBackups>[] => [
   {
     id: 'state',
     label: 'Status',
     width: 116,
     hideable: false,
-    sortBy: (data) => stateOrder.indexOf(stateWords(data).word),
+    sortBy: (data) => stateOrder.indexOf(getDataStatus(data).word),
     cell: (data) => {
-      const { status, word } = stateWords(data)
+      const { status, word } = getDataStatus(data)
       return (
         <span title={data.excluded ? 'Excluded by its label swarmdeck.backup=false' : undefined}>
-          <StatusWord status={status}>{word}</StatusWord>
+          <StatusLabel status={status}>{word}</StatusLabel>
         </span>
       )
     },
@@ -61,11 +67,11 @@ export const backupColumns = ({
     id: 'kind',
     label: 'Kind',
     width: 150,
-    characters: (data) => kindWords(data).length + 2,
+    characters: (data) => formatDataKind(data).length + 2,
     priority: 2,
-    sortBy: kindWords,
-    text: kindWords,
-    cell: kindWords,
+    sortBy: formatDataKind,
+    text: formatDataKind,
+    cell: formatDataKind,
   },
   {
     id: 'last',
@@ -73,9 +79,9 @@ export const backupColumns = ({
     width: 90,
     align: 'right',
     highestFirst: true,
-    sortBy: (data) => lastGood(data)?.createdAt ?? null,
+    sortBy: (data) => findLastGoodBackup(data)?.createdAt ?? null,
     cell: (data) => {
-      const good = lastGood(data)
+      const good = findLastGoodBackup(data)
       return good === undefined ? <Dash label="never" /> : <RelativeTime at={good.createdAt} suffix="ago" />
     },
   },
@@ -88,21 +94,21 @@ export const backupColumns = ({
     sortBy: sizeOf,
     cell: (data) => {
       const size = sizeOf(data)
-      return size === null ? <Dash label="not counted" /> : formatBytes(size)
+      return size === null ? <Dash label="not measured" /> : formatBytes(size)
     },
   },
   {
     id: 'kept',
-    label: 'Kept in',
+    label: 'Destination',
     width: 110,
-    characters: (data) => keptIn(data).length,
-    sortBy: (data) => keptIn(data) || null,
-    text: keptIn,
-    cell: (data) => keptIn(data) || <Dash label="nowhere" />,
+    characters: (data) => formatDestinations(data).length,
+    sortBy: (data) => formatDestinations(data) || null,
+    text: formatDestinations,
+    cell: (data) => formatDestinations(data) || <Dash label="nowhere" />,
   },
   {
     id: 'copies',
-    label: 'Copies',
+    label: 'Backups',
     width: 64,
     align: 'right',
     priority: 3,
@@ -115,9 +121,9 @@ export const backupColumns = ({
     width: 110,
     priority: 1,
     highestFirst: true,
-    sortBy: (data) => lastTest(data)?.at ?? null,
+    sortBy: (data) => findLastTest(data)?.at ?? null,
     cell: (data) => {
-      const test = lastTest(data)
+      const test = findLastTest(data)
       if (test === undefined) return data.copies.length === 0 ? <Dash label="no backup" /> : 'never'
       return (
         <span title={test.detail}>
@@ -135,7 +141,7 @@ export const backupColumns = ({
     align: 'right',
     hideable: false,
     cell: (data) => (
-      <span className={classes.deeds}>
+      <span className={classes.rowActions}>
         {data.state === 'undersized' && (
           <Button
             size="xs"

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { CopySummary } from '../../../shared/model/backupReading.ts'
+import type { BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
 import { restoreDefaults } from './restoreDefaults.ts'
 
 const at = '2026-01-01T00:00:00.000Z'
-const backup = (path: string, more: Partial<CopySummary> = {}): CopySummary => ({
+const backup = (path: string, more: Partial<BackupSummary> = {}): BackupSummary => ({
   destination: 'disk',
   path,
   createdAt: at,
@@ -20,7 +20,7 @@ const node = (hostname: string, more: Parameters<typeof sampleNode>[0] = {}) =>
 const running = sampleService({ desired: 1, running: 1 })
 const down = sampleService({ desired: 1, running: 0, constraints: ['node.hostname==node2'] })
 
-describe('the restore dialog proposes', () => {
+describe('the restore dialog defaults to', () => {
   it('the newest backup that is not known to be bad, even if an older one was tested', () => {
     const copies = [
       backup('missing', { fileProblem: 'missing' }),
@@ -29,7 +29,7 @@ describe('the restore dialog proposes', () => {
       backup('untested'),
       backup('tested', { tested: { at, passed: true, detail: '' } }),
     ]
-    expect(restoreDefaults({ ...data, copies }, [], []).copy?.path).toBe('untested')
+    expect(restoreDefaults({ ...data, copies }, [], []).backup?.path).toBe('untested')
   })
 
   it('the data’s own node and no move while the service runs', () => {

@@ -1,4 +1,4 @@
-// The backups kept here, newest first: when and where from, how large; save, check or delete each.
+// Lists Raft backups, newest first, with actions to save, verify and delete them.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconCopy, IconDotsVertical, IconDownload, IconTrash } from '@tabler/icons-react'
 import { useMutation } from '@tanstack/react-query'
@@ -13,18 +13,17 @@ import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { bytesOf, saveFile } from '../../ui/saveFile.ts'
+import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import classes from './Cluster.module.css'
-import { backupFileName, engineInWords } from './backupFacts.ts'
+import { backupFileName, formatEngineVersion } from './backupFacts.ts'
 
-/** Older ones are folded. */
-const mostShown = 3
+const MAX_COLLAPSED_BACKUPS = 3
 
 export function BackupList({ backups }: { readonly backups: readonly Backup[] }) {
   const [all, setAll] = useState(false)
-  const shown = all ? backups : backups.slice(0, mostShown)
+  const shown = all ? backups : backups.slice(0, MAX_COLLAPSED_BACKUPS)
   return (
     <div className={classes.backups}>
       <ul aria-label="Backups">
@@ -32,9 +31,9 @@ export function BackupList({ backups }: { readonly backups: readonly Backup[] })
           <BackupRow key={backup.id} backup={backup} />
         ))}
       </ul>
-      {backups.length > mostShown && (
+      {backups.length > MAX_COLLAPSED_BACKUPS && (
         <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the newest ${mostShown}` : `Show all ${backups.length}`}
+          {all ? `Show the newest ${MAX_COLLAPSED_BACKUPS}` : `Show all ${backups.length}`}
         </Button>
       )}
     </div>
@@ -55,12 +54,12 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
 
   const save = async () => {
     const stop = new AbortController()
-    const begun = { stop, progress: { done: 0, total: bytes } }
-    setSaving(begun)
+    const initial = { stop, progress: { done: 0, total: bytes } }
+    setSaving(initial)
     try {
       await saveBackup(client, backup, stop.signal, (progress) => setSaving({ stop, progress }))
     } catch (error) {
-      if (!stop.signal.aborted) tellFailure(error)
+      if (!stop.signal.aborted) notifyError(error)
     }
     setSaving(null)
   }
@@ -75,15 +74,15 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   const name = `backup of ${node}`
   return (
     <li className={classes.backup}>
-      <div className={classes.backupWords}>
+      <div className={classes.backupInfo}>
         <span>
           <b>{node}</b> <RelativeTime at={at} suffix="ago" />
         </span>
         {saving === null ? (
           <span className={classes.faint}>
             {formatBytes(bytes)}
-            {engineInWords(backup)}
-            {autolock && ' · needs the unlock key of that time'} ·{' '}
+            {formatEngineVersion(backup)}
+            {autolock && ' · requires its original unlock key'} ·{' '}
             <code title={sha256}>{sha256.slice(0, 8)}</code>
           </span>
         ) : (
@@ -104,7 +103,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
       )}
       <Menu position="bottom-end">
         <Menu.Target>
-          <ActionIcon size="xs" aria-label={`More about the ${name}`}>
+          <ActionIcon size="xs" aria-label={`Actions for the ${name}`}>
             <IconDotsVertical size={15} stroke={1.6} aria-hidden />
           </ActionIcon>
         </Menu.Target>
@@ -118,7 +117,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
           </Menu.Item>
           <Menu.Item
             leftSection={<IconCopy size={15} stroke={1.6} />}
-            onClick={() => void navigator.clipboard.writeText(sha256).catch(tellFailure)}
+            onClick={() => void navigator.clipboard.writeText(sha256).catch(notifyError)}
           >
             Copy the SHA-256 checksum
           </Menu.Item>
@@ -136,37 +135,34 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   )
 }
 
-// Brings a backup's archive into the page, piece by piece, and hands it to the user as a file.
+/** In bytes. */
 
-/** Bytes. */
 interface SaveProgress {
   readonly done: number
   readonly total: number
 }
 
-/** @throws AppError `backup.damaged` where it ends early, `cancelled`, or as the stream does */
+/** Downloads the archive as a file. Throws `backup.damaged` if it is truncated, `cancelled`, or a stream error. */
 async function saveBackup(
   client: Client,
   backup: Backup,
   signal: AbortSignal,
   onProgress: (progress: SaveProgress) => void,
 ): Promise<void> {
-  const pieces: BlobPart[] = []
+  const chunks: BlobPart[] = []
   let done = 0
-  for await (const piece of client.swarm.readBackup({ id: backup.id }, { signal })) {
-    const bytes = bytesOf(piece)
-    pieces.push(bytes)
+  for await (const chunk of client.swarm.readBackup({ id: backup.id }, { signal })) {
+    const bytes = decodeBase64(chunk)
+    chunks.push(bytes)
     done += bytes.length
     onProgress({ done, total: backup.bytes })
   }
-  if (signal.aborted) throw new AppError('cancelled', 'Saving the backup was cancelled.')
+  if (signal.aborted) throw new AppError('cancelled', 'Saving the backup was canceled.')
   if (done !== backup.bytes) {
     throw new AppError('backup.damaged', `The archive ended after ${done} of ${backup.bytes} bytes.`)
   }
-  saveFile(new Blob(pieces, { type: 'application/gzip' }), backupFileName(backup))
+  saveFile(new Blob(chunks, { type: 'application/gzip' }), backupFileName(backup))
 }
-
-// Deletes one copy from this machine, after a look at what it is.
 
 interface DeleteBackupProps {
   readonly backup: Backup
@@ -184,17 +180,17 @@ function DeleteBackup({ backup, onClose, onDeleted }: DeleteBackupProps) {
     <ConfirmForm
       intro={`${backup.node}, ${formatExact(backup.at)}, ${formatBytes(backup.bytes)}.`}
       consequences={[
-        { tone: 'bad', text: 'The copy is gone from this machine.', detail: backup.path },
+        { tone: 'bad', text: 'The backup file is deleted.', detail: backup.path },
         ...(backup.autolock
           ? [
               {
                 tone: 'warn' as const,
-                text: 'An unlock key that is kept with it is forgotten.',
-                detail: 'Files saved elsewhere open only with the key of that time.',
+                text: 'Any unlock key saved with it is also deleted.',
+                detail: 'You still need that key to restore copies of this backup.',
               },
             ]
           : []),
-        { tone: 'ok', text: 'The swarm is not touched.', detail: 'Files saved elsewhere stay as they are.' },
+        { tone: 'ok', text: 'The swarm is not affected.', detail: 'Copies saved elsewhere are not deleted.' },
       ]}
       typedName={backup.node}
       confirm="Delete backup"

@@ -1,4 +1,4 @@
-// The copies of the swarm's Raft state that are kept here: how old the last one is, a new one, and what to do with each.
+// Shows the age of the latest Raft backup, and offers to create, restore and manage backups.
 import { Checkbox, Radio, Button } from '@mantine/core'
 import { IconDownload } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -14,7 +14,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { useNow } from '../../ui/useNow.ts'
@@ -24,7 +24,7 @@ import { useNodeLinks } from '../nodes/useNodeLinks.ts'
 import { BackupList } from './BackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
-import { quorumMeanwhile, type BackupChoice, backupAge, backupChoices } from './backupFacts.ts'
+import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './backupFacts.ts'
 import { useSwarmOperations } from './useSwarmDetails.ts'
 
 export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
@@ -35,13 +35,17 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const isRunning = useSwarmOperations(connectionId).some(
     (each) => each.action.kind === 'swarm.backup' && each.state === 'running',
   )
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const nodes = useClusterSelect((state) => state.nodes)
   const nodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
   const choices = useChoices(connectionId, nodes, nodeId)
   const list = backups.data
   const last = list?.[0] ?? null
   const first = choices[0]
-  const unfit = isRunning ? 'A backup is being made' : first === undefined ? 'No manager is known yet' : null
+  const disabledReason = isRunning
+    ? 'A backup is in progress'
+    : first === undefined
+      ? 'No manager is known yet'
+      : null
   const backUp = () =>
     openDialog('Back up the swarm', (control) => (
       <BackUpDialog connectionId={connectionId} nodes={nodes} nodeId={nodeId} control={control} />
@@ -62,20 +66,20 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
             onRetry={() => void backups.refetch()}
           />
         )}
-        {list === undefined && backups.error === null && <LoadingRows label="Reading the backups" rows={2} />}
+        {list === undefined && backups.error === null && <LoadingRows label="Loading backups" rows={2} />}
         {list !== undefined && (
-          <p className={classes.words}>
+          <p className={classes.description}>
             {last === null ? (
-              'No copy of the Raft state has left this swarm yet: if all managers are lost, so is the cluster state.'
+              'This swarm has no backup yet. If you lose all managers, you lose its Raft state: the definitions of all services, secrets, configs and networks.'
             ) : (
               <>
-                The last copy of the Raft state left this swarm <RelativeTime at={last.at} suffix="ago" />.
+                The Raft state was last backed up <RelativeTime at={last.at} suffix="ago" />.
               </>
             )}
           </p>
         )}
         <div className={classes.buttons}>
-          <DisabledReason reason={blocked ?? unfit}>
+          <DisabledReason reason={blocked ?? disabledReason}>
             <Button leftSection={<IconDownload size={15} stroke={1.6} aria-hidden />} onClick={backUp}>
               Back up now…
             </Button>
@@ -88,9 +92,9 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
         </div>
         {first !== undefined && (
           <p className={classes.note}>
-            Stops the engine on {first.name} for some seconds, copies
-            {last === null ? ' the Raft state' : ` about ${formatBytes(last.bytes)}`}, starts it again.{' '}
-            {quorumMeanwhile(choices.length, choices.filter((each) => each.reachable).length).words}
+            Stops Docker on {first.name} for a few seconds, copies
+            {last === null ? ' the Raft state' : ` about ${formatBytes(last.bytes)}`}, then restarts Docker.{' '}
+            {describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length).message}
           </p>
         )}
       </div>
@@ -99,19 +103,17 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   )
 }
 
-/** One clock for this word alone, so that the panel is not drawn each second. */
+/** A separate component, so that the whole panel does not rerender every second. */
 function Age({ last }: { readonly last: Parameters<typeof backupAge>[0] }) {
   const { status, word } = backupAge(last, useNow())
-  return <StatusWord status={status}>{word}</StatusWord>
+  return <StatusLabel status={status}>{word}</StatusLabel>
 }
-
-// Makes a backup: which manager is copied, what stops meanwhile, and consent where the swarm has no quorum for that time.
 
 interface BackUpDialogProps {
   readonly connectionId: string
-  /** With a manager among them. */
+  /** Must include at least one manager. */
   readonly nodes: readonly SwarmNode[]
-  /** The one that the connection goes through. */
+  /** The ID of the connected node. */
   readonly nodeId: string | null
   readonly control: DialogControl
 }
@@ -121,8 +123,8 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
   const [chosen, setChosen] = useState<string | null>(null)
   const node = chosen ?? choices[0]?.reference ?? ''
   const [consent, setConsent] = useState(false)
-  const { holds } = quorumMeanwhile(choices.length, choices.filter((each) => each.reachable).length)
-  // Asked about as if consented, so that what would happen is read before the tick.
+  const { holds } = describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length)
+  // Preview as if consent were given, so that the user can read the consequences before agreeing.
   const previewed = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !holds }],
     [node, holds],
@@ -139,7 +141,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       held={!holds && !consent}
     >
       {choices.length > 1 && (
-        <Radio.Group label="Which manager" value={node} onChange={setChosen}>
+        <Radio.Group label="Manager to back up" value={node} onChange={setChosen}>
           <div className={classes.choices}>
             {choices.map((choice, index) => (
               <Radio
@@ -156,7 +158,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       )}
       {!holds && (
         <Checkbox
-          label="I accept that nothing can be changed in the swarm for these seconds"
+          label="I accept that the swarm cannot be changed for a few seconds"
           checked={consent}
           onChange={(event) => setConsent(event.currentTarget.checked)}
         />
@@ -165,7 +167,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
   )
 }
 
-/** The recommended one first. @param test whether links that nobody has tried yet are tested now */
+/** Lists the recommended manager first. If `test` is true, also tests any untested node connections. */
 function useChoices(
   connectionId: string,
   nodes: readonly SwarmNode[],
@@ -174,13 +176,13 @@ function useChoices(
 ): readonly BackupChoice[] {
   const client = useClient()
   const { links } = useNodeLinks(connectionId)
-  const asked = useRef(new Set<string>())
+  const tested = useRef(new Set<string>())
   useEffect(() => {
     if (!test || links === null) return
     for (const { id, manager } of nodes) {
-      if (manager === null || asked.current.has(id) || links.get(id)?.state.state !== 'untested') continue
-      asked.current.add(id)
-      // What came of it is told with the links.
+      if (manager === null || tested.current.has(id) || links.get(id)?.state.state !== 'untested') continue
+      tested.current.add(id)
+      // The result arrives through `useNodeLinks`.
       client.nodes.testLink({ connectionId, node: id }).catch(() => {})
     }
   }, [client, connectionId, nodes, links, test])

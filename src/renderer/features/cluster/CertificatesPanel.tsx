@@ -1,4 +1,4 @@
-// The swarm's root CA, and how long the certificate of each node lasts; the rotation of the CA while it runs.
+// Shows the root CA, the expiry of each node certificate and the progress of a CA rotation.
 import { Button } from '@mantine/core'
 import { IconRotateClockwise2 } from '@tabler/icons-react'
 import { useState, useCallback } from 'react'
@@ -15,15 +15,15 @@ import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { formatExact, formatList, formatSeconds } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Cluster.module.css'
 import {
   commonReason,
-  leftWords,
+  formatTimeLeft,
   soonestFirst,
   type CertificateRow,
   certificateRows,
@@ -36,14 +36,14 @@ export interface CertificatesPanelProps {
   readonly details: SwarmDetails | null
 }
 
-/** Bars move by hours, not by seconds: one reading of the clock a minute is enough. */
-const clockStepMs = 60_000
+/** The bars change slowly, so updating once a minute is enough. */
+const CLOCK_STEP_MS = 60_000
 
 export function CertificatesPanel({ connectionId, details }: CertificatesPanelProps) {
   const client = useClient()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
-  const now = Math.floor(useNow() / clockStepMs) * clockStepMs
+  const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
   const { value, error } = useLatest(
     useCallback(
       (signal: AbortSignal) => client.swarm.certificates({ connectionId }, { signal }),
@@ -72,14 +72,14 @@ export function CertificatesPanel({ connectionId, details }: CertificatesPanelPr
       {details !== null && <CaRotation connectionId={connectionId} rotating={rotating} rows={rows} />}
       <div className={classes.certificates}>
         {details === null ? (
-          <LoadingRows label="Reading the CA" rows={3} />
+          <LoadingRows label="Loading the CA" rows={3} />
         ) : (
           <Facts details={details} next={rows === null ? null : nextToExpire(rows)} />
         )}
         <div>
           {rows === null ? (
             error === null ? (
-              <LoadingRows label="Reading the certificate of each node" rows={5} />
+              <LoadingRows label="Loading node certificates" rows={5} />
             ) : (
               <ErrorNotice error={error} title="The certificates could not be read." />
             )
@@ -98,8 +98,8 @@ interface FactsProps {
 }
 
 function Facts({ details: { ca, settings }, next }: FactsProps) {
-  const life = settings.certificateSeconds
-  const half = leftWords(life / 2)
+  const lifetime = settings.certificateSeconds
+  const half = formatTimeLeft(lifetime / 2)
   return (
     <FactList
       facts={[
@@ -107,9 +107,9 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           label: 'Root CA',
           value: (
             <>
-              {settings.externalCas.length === 0 ? "Swarm's own" : 'External'}
+              {settings.externalCas.length === 0 ? 'Built-in' : 'External'}
               {ca.validUntil === null ? (
-                <span className={classes.faint}>, its end cannot be read</span>
+                <span className={classes.faint}>, expiry date unknown</span>
               ) : (
                 <span title={formatExact(ca.validUntil)}>, valid until {ca.validUntil.slice(0, 4)}</span>
               )}
@@ -126,8 +126,8 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           label: 'Node validity',
           value: (
             <>
-              <b className={classes.strong}>{formatSeconds(life)}</b>{' '}
-              <span className={classes.faint}>renewed by each node on its own</span>
+              <b className={classes.strong}>{formatSeconds(lifetime)}</b>{' '}
+              <span className={classes.faint}>renewed automatically</span>
             </>
           ),
         },
@@ -143,9 +143,9 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
                       {...(next.until === null ? {} : { title: formatExact(next.until) })}
                     >
                       {next.hostname},{' '}
-                      {next.secondsLeft <= 0 ? 'it has ended' : `in ${leftWords(next.secondsLeft)}`}
+                      {next.secondsLeft <= 0 ? 'expired' : `in ${formatTimeLeft(next.secondsLeft)}`}
                     </b>{' '}
-                    <span className={classes.faint}>renews once {half} are left</span>
+                    <span className={classes.faint}>renews when less than {half} remains</span>
                   </>
                 ),
               },
@@ -155,95 +155,90 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
   )
 }
 
-// The rotation of the root CA while it runs: how many nodes have a certificate of the new root.
-
 interface CaRotationProps {
   readonly connectionId: string
   readonly rotating: boolean
-  /** null while they are read. */
+  /** Null while loading. */
   readonly rows: readonly CertificateRow[] | null
 }
 
-/** So many nodes that are still missing are named. */
-const mostNamed = 4
+const MAX_NAMED_NODES = 4
 
-/** Nothing unless a rotation is under way, whoever began it. */
+/** Renders only during a rotation, including one started outside Swarmdeck. */
 function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
-  const nodesById = useClusterSelect((picture) => picture.nodesById)
+  const nodesById = useClusterSelect((state) => state.nodesById)
   const operation = useSwarmOperations(connectionId).find(
     (each) => each.action.kind === 'swarm.rotateCa' && each.state === 'running',
   )
   if (!rotating && operation === undefined) return null
-  const counted =
+  const progress =
     operation?.progress ??
     (rows === null ? null : { done: rows.filter((each) => each.currentRoot).length, total: rows.length })
   const missing = rows?.filter((each) => !each.currentRoot) ?? []
-  const away = missing.filter(({ nodeId }) => nodesById.get(nodeId)?.state !== 'ready')
+  const down = missing.filter(({ nodeId }) => nodesById.get(nodeId)?.state !== 'ready')
   return (
     <div className={classes.rotation} role="status">
-      <StatusWord status="busy">The CA is being rotated</StatusWord>
-      {counted !== null && counted.total > 0 && (
+      <StatusLabel status="busy">The CA is being rotated</StatusLabel>
+      {progress !== null && progress.total > 0 && (
         <>
           <span className={classes.rotationTrack} aria-hidden="true">
-            <span style={{ width: `${(counted.done / counted.total) * 100}%` }} />
+            <span style={{ width: `${(progress.done / progress.total) * 100}%` }} />
           </span>
           <span>
-            {counted.done} of {counted.total} nodes have the new root
+            {progress.done} of {progress.total} nodes have the new root
           </span>
         </>
       )}
-      {missing.length > 0 && missing.length <= mostNamed && (
+      {missing.length > 0 && missing.length <= MAX_NAMED_NODES && (
         <span className={classes.faint}>waiting for {formatList(missing.map((each) => each.hostname))}</span>
       )}
-      {away.length > 0 && away.length === missing.length && (
+      {down.length > 0 && down.length === missing.length && (
         <span className={classes.faint}>
-          {away.length === 1 ? 'It is away' : 'They are away'}: the rotation ends once{' '}
-          {away.length === 1 ? 'it is' : 'they are'} back or removed
+          {down.length === 1 ? 'This node is down' : 'These nodes are down'}. The rotation finishes once{' '}
+          {down.length === 1 ? 'it is' : 'they are'} back or removed
         </span>
       )}
     </div>
   )
 }
 
-// One bar a node: what is left of its certificate's life. Where it is not known, why, and where to mend that.
-
 interface CertificateBarsProps {
   readonly connectionId: string
   readonly rows: readonly CertificateRow[]
 }
 
-/** More than these are folded: those that end first are shown. */
-const mostRows = 12
+/** Longer lists initially show only the certificates that expire first. */
+const MAX_COLLAPSED_ROWS = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
   const [all, setAll] = useState(false)
   const reason = commonReason(rows)
-  if (rows.length === 0) return <p className={classes.note}>No node has told of its certificate yet.</p>
+  if (rows.length === 0) return <p className={classes.note}>No node has reported its certificate yet.</p>
   if (reason !== null && (rows.length > 1 || reason.code === 'host.noShell')) {
     return (
       <div className={classes.unknownAll}>
         <p>
-          <StatusGlyph status="idle" size={14} /> <b>How long they last is not known.</b>
+          <StatusGlyph status="idle" size={14} /> <b>Certificate expiry dates are unavailable.</b>
         </p>
         <p>{reason.message}</p>
         <p>
           {reason.hint}{' '}
-          {reason.code === 'nodeLink.none' && <Link to={address.nodes(connectionId)}>Open the nodes</Link>}
+          {reason.code === 'nodeLink.none' && <Link to={address.nodes(connectionId)}>View nodes</Link>}
         </p>
       </div>
     )
   }
-  const shown = all ? rows : soonestFirst(rows, mostRows)
+  const shown = all ? rows : soonestFirst(rows, MAX_COLLAPSED_ROWS)
   return (
     <>
-      <ul className={classes.bars} aria-label="Certificates of the nodes">
+      <ul className={classes.bars} aria-label="Node certificates">
         {shown.map((row) => (
           <CertificateBar key={row.nodeId} connectionId={connectionId} row={row} />
         ))}
       </ul>
-      {rows.length > mostRows && (
+      {rows.length > MAX_COLLAPSED_ROWS && (
         <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the ${mostRows} that end first` : `Show all ${rows.length}`}
+          {all ? `Show the ${MAX_COLLAPSED_ROWS} that expire first` : `Show all ${rows.length}`}
         </Button>
       )}
     </>
@@ -262,9 +257,9 @@ function CertificateBar({
     return (
       <li className={classes.bar}>
         <span className={classes.barName}>{hostname}</span>
-        <span className={classes.barWhy}>
+        <span className={classes.barReason}>
           <StatusGlyph status="busy" size={13} label="Waiting" />
-          <span>Asking it</span>
+          <span>Checking</span>
         </span>
       </li>
     )
@@ -273,12 +268,12 @@ function CertificateBar({
     return (
       <li className={classes.bar}>
         <span className={classes.barName}>{hostname}</span>
-        <span className={classes.barWhy} title={error?.message}>
+        <span className={classes.barReason} title={error?.message}>
           <StatusGlyph status="idle" size={13} label="Unknown" />
           <span>{error?.message}</span>
         </span>
-        <Link to={address.node(connectionId, nodeId, 'machine')} aria-label={`Mend the link to ${hostname}`}>
-          Mend the link
+        <Link to={address.node(connectionId, nodeId, 'machine')} aria-label={`Fix connection to ${hostname}`}>
+          Fix connection
         </Link>
       </li>
     )
@@ -292,14 +287,14 @@ function CertificateBar({
         <span style={{ width: `${Math.max(1, share * 100)}%` }} />
       </span>
       <span className={classes.barLeft} title={until === null ? undefined : formatExact(until)}>
-        {leftWords(secondsLeft)}
+        {formatTimeLeft(secondsLeft)}
       </span>
       <span className={classes.barGlyph}>
         {isLate && (
           <StatusGlyph
             status={secondsLeft <= 0 ? 'bad' : 'warn'}
             size={13}
-            label={secondsLeft <= 0 ? 'Ended' : 'Expiring: it should have been renewed by now'}
+            label={secondsLeft <= 0 ? 'Expired' : 'Expiring: it should have been renewed by now'}
           />
         )}
       </span>

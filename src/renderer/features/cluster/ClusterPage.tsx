@@ -1,4 +1,4 @@
-// The swarm as such: joining, managers, certificates, backup, autolock, settings, engines, leaving.
+// Swarm-wide settings: joining, managers, certificates, backups, autolock and Docker versions.
 import { Button } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
@@ -14,12 +14,12 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { Page } from '../../ui/Page.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHeader.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatPlural, shortId } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
@@ -28,7 +28,7 @@ import classes from './Cluster.module.css'
 import { JoinPanel } from './JoinPanel.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 import { RaftPanel } from './RaftPanel.tsx'
-import { GoneAddressNotice } from './recovery/GoneAddressNotice.tsx'
+import { StaleAddressNotice } from './recovery/StaleAddressNotice.tsx'
 import { useSwarmDetails } from './useSwarmDetails.ts'
 
 export function ClusterPage() {
@@ -41,17 +41,17 @@ export function ClusterPage() {
   const swarmId = details?.swarmId ?? info?.swarmId ?? null
   const createdAt = details?.createdAt ?? info?.createdAt ?? null
   const panels = { connectionId: id, details }
-  const isUnread = details === null && error !== null
+  const failedToLoad = details === null && error !== null
   return (
     <Page scrolls>
-      <PageHead
+      <PageHeader
         title="Cluster"
         note={
           <span className={classes.identity}>
             {swarmId !== null && (
               <>
                 <code title={swarmId}>{shortId(swarmId)}</code>
-                <CopyButton text={swarmId} label="Copy the swarm's id" />
+                <CopyButton text={swarmId} label="Copy the swarm ID" />
               </>
             )}
             {createdAt !== null && (
@@ -63,14 +63,14 @@ export function ClusterPage() {
         }
         actions={<ActionButton action={{ kind: 'swarm.leave', force: true }}>Leave swarm…</ActionButton>}
       />
-      {error !== null && (live || isUnread) && (
+      {error !== null && (live || failedToLoad) && (
         <div className={classes.notice}>
           <ErrorNotice error={error} title="The swarm's settings could not be read." onRetry={retry} />
         </div>
       )}
       {details?.goneAddress && (
         <div className={classes.notice}>
-          <GoneAddressNotice gone={details.goneAddress} />
+          <StaleAddressNotice stale={details.goneAddress} />
         </div>
       )}
       {details !== null && details.oldAddress !== null && (
@@ -80,14 +80,14 @@ export function ClusterPage() {
       )}
       <div className={classes.columns}>
         <div className={classes.column}>
-          {!isUnread && <JoinPanel {...panels} />}
+          {!failedToLoad && <JoinPanel {...panels} />}
           <ManagersPanel />
-          {!isUnread && <CertificatesPanel {...panels} />}
+          {!failedToLoad && <CertificatesPanel {...panels} />}
         </div>
         <div className={classes.column}>
           <BackupPanel connectionId={id} />
-          {!isUnread && <AutolockPanel {...panels} />}
-          {!isUnread && <RaftPanel {...panels} />}
+          {!failedToLoad && <AutolockPanel {...panels} />}
+          {!failedToLoad && <RaftPanel {...panels} />}
           <EnginesPanel />
         </div>
       </div>
@@ -95,10 +95,10 @@ export function ClusterPage() {
   )
 }
 
-// Warns that nodes are sent to an address that a restored manager no longer has, and offers to settle it.
+// Warns that new managers are sent to a restored manager's old address, and offers to update it.
 
 function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: OldAddress }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
   return (
     <AttentionNotice
@@ -107,22 +107,21 @@ function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: 
       actions={
         <DisabledReason reason={blocked}>
           <Button size="xs" onClick={() => act({ kind: 'swarm.renewAddress', node: nodeId })}>
-            Renew its address…
+            Update address…
           </Button>
         </DisabledReason>
       }
     >
-      The swarm’s state still has {told} for it, but it is at {now} now. A manager that joins would not reach
-      it, and the swarm would lose its majority. Until its address is renewed, let machines join only as
-      workers: one worker is needed to renew it.
+      The swarm has {told} on record, but the node is now at {now}. A new manager could not reach it, and the
+      swarm would lose quorum. Add only workers until the address is updated. Updating it requires at least
+      one worker.
     </AttentionNotice>
   )
 }
 
-// Which engines the nodes run, and the API that is spoken with the connected one.
+/** Nodes on a less common Docker version are listed by name, up to this many. */
 
-/** So many odd ones out are named. */
-const mostNamed = 3
+const MAX_NAMED_NODES = 3
 
 export function EnginesPanel() {
   const { connection, nodes, info } = useClusterSelect(
@@ -130,11 +129,11 @@ export function EnginesPanel() {
     shallowEqual,
   )
   const counts = useMemo(() => engineCounts(nodes), [nodes])
-  const most = Math.max(...counts.map((each) => each.nodes.length))
+  const maxCount = Math.max(...counts.map((each) => each.nodes.length))
   return (
     <Panel
       title="Engines"
-      action={info !== null && <span className={classes.faint}>API {info.apiVersion} used for all</span>}
+      action={info !== null && <span className={classes.faint}>Using API {info.apiVersion}</span>}
     >
       <FactList
         facts={counts.map((each) => ({
@@ -142,7 +141,7 @@ export function EnginesPanel() {
           value: (
             <>
               {formatPlural(each.nodes.length, 'node')}
-              {each.nodes.length < most && <Named connectionId={connection.id} nodes={each.nodes} />}
+              {each.nodes.length < maxCount && <NodeLinks connectionId={connection.id} nodes={each.nodes} />}
             </>
           ),
         }))}
@@ -151,22 +150,20 @@ export function EnginesPanel() {
   )
 }
 
-function Named({
+function NodeLinks({
   connectionId,
   nodes,
 }: {
   readonly connectionId: string
   readonly nodes: EngineCount['nodes']
 }) {
-  if (nodes.length > mostNamed) return null
+  if (nodes.length > MAX_NAMED_NODES) return null
   return nodes.map((node) => (
     <span key={node.id}>
       , <Link to={address.node(connectionId, node.id)}>{node.hostname}</Link>
     </span>
   ))
 }
-
-// How many nodes run which engine, the newest first. Pure.
 
 export interface EngineCount {
   readonly version: string
@@ -177,11 +174,11 @@ export function engineCounts(nodes: readonly SwarmNode[]): readonly EngineCount[
   const counts = new Map<string, Pick<SwarmNode, 'id' | 'hostname'>[]>()
   for (const { id, hostname, engineVersion } of nodes) {
     const version = engineVersion === '' ? 'Unknown' : engineVersion
-    const of = counts.get(version) ?? []
-    of.push({ id, hostname })
-    counts.set(version, of)
+    const versionNodes = counts.get(version) ?? []
+    versionNodes.push({ id, hostname })
+    counts.set(version, versionNodes)
   }
   return [...counts]
-    .map(([version, of]) => ({ version, nodes: of }))
+    .map(([version, versionNodes]) => ({ version, nodes: versionNodes }))
     .sort((a, b) => byName(b.version, a.version))
 }

@@ -1,4 +1,4 @@
-// How machines join: one line a role, masked, to show, copy or rotate; or the guided way.
+// Shows a masked join command for each role, and links to the setup wizard.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconEye, IconEyeOff, IconRotateClockwise2 } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
@@ -9,9 +9,9 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import classes from './Cluster.module.css'
 
@@ -23,44 +23,44 @@ export interface JoinPanelProps {
 export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   const managers = useClusterSelect(({ nodes }) => nodes.filter((node) => node.manager !== null).length)
   const port = details?.joinAddress.split(':').at(-1) ?? '2377'
-  const more = oneMoreManager(managers)
+  const advice = describeExtraManager(managers)
   return (
     <Panel
       title="Join this swarm"
-      count={`Anyone who has a token and reaches port ${port} can join`}
+      count={`Anyone with a token who can reach port ${port} can join`}
       flush
       action={
         <AddMachinesButton connectionId={connectionId} size="xs">
-          Add machines…
+          Add servers…
         </AddMachinesButton>
       }
     >
       {details === null ? (
-        <LoadingRows label="Reading the join tokens" rows={2} />
+        <LoadingRows label="Loading join tokens" rows={2} />
       ) : details.goneAddress ? (
         <p className={classes.blocked}>
-          No machine can join at {details.goneAddress.old}: renew the address of {details.goneAddress.name}{' '}
+          Nodes cannot join at {details.goneAddress.old}. Update the address of {details.goneAddress.name}{' '}
           first.
         </p>
       ) : (
         <>
-          <JoinLine
-            // Another token is another line: what was shown of the old one is hidden.
+          <JoinCommand
+            // Remount when the token changes, so that a revealed token is hidden again.
             key={`worker ${details.maskedTokens.worker}`}
             connectionId={connectionId}
             role="worker"
-            about="runs tasks, sees no secrets but its own"
+            description="runs tasks and receives only the secrets that they use"
             masked={details.maskedTokens.worker}
             joinAddress={details.joinAddress}
           />
-          <JoinLine
+          <JoinCommand
             key={`manager ${details.maskedTokens.manager}`}
             connectionId={connectionId}
             role="manager"
-            about={
+            description={
               details.oldAddress === null
-                ? `can read and change everything${more === '' ? '' : `; ${more}`}`
-                : `not yet: it would not find ${details.oldAddress.name}, and the majority would be lost`
+                ? `can read and change everything${advice === '' ? '' : `; ${advice}`}`
+                : `do not use yet: a new manager could not reach ${details.oldAddress.name}, and quorum would be lost`
             }
             masked={details.maskedTokens.manager}
             joinAddress={details.joinAddress}
@@ -71,15 +71,12 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   )
 }
 
-// What is said of joining: whether one more manager makes the swarm any safer. Pure.
-
-/** Managers that may be lost while a majority of `managers` stays. */
-export const survivable = (managers: number): number => Math.floor((managers - 1) / 2)
+export const toleratedFailures = (managers: number): number => Math.floor((managers - 1) / 2)
 
 /** `1st`, `2nd`, `3rd`, `4th`, `11th`. */
 export function ordinal(count: number): string {
   const tens = count % 100
-  const ending =
+  const suffix =
     tens >= 11 && tens <= 13
       ? 'th'
       : count % 10 === 1
@@ -89,81 +86,78 @@ export function ordinal(count: number): string {
           : count % 10 === 3
             ? 'rd'
             : 'th'
-  return `${count}${ending}`
+  return `${count}${suffix}`
 }
 
-/** What one manager more would change, as in `a 4th gains no safety, go to 5`; empty where the number is not known. */
-export function oneMoreManager(managers: number): string {
+/** Describes how one more manager affects fault tolerance. Empty if the count is unknown. */
+export function describeExtraManager(managers: number): string {
   if (managers < 1) return ''
   const next = managers + 1
-  if (next > 7) return 'more than 7 gain little and slow every change'
-  if (survivable(next) === survivable(managers))
-    return `a ${ordinal(next)} gains no safety, go to ${next + 1}`
-  const lost = survivable(next)
-  return `with a ${ordinal(next)}, ${lost} may be lost`
+  if (next > 7) return 'more than 7 managers add little and slow down every change'
+  if (toleratedFailures(next) === toleratedFailures(managers))
+    return `a ${ordinal(next)} adds no fault tolerance, so aim for ${next + 1}`
+  const lost = toleratedFailures(next)
+  return `with a ${ordinal(next)}, ${lost} can fail`
 }
 
-// The line that lets a machine join in one role. The whole token is asked for only to show or to copy it, and forgotten
-// with the page.
+// The full token is fetched only to show or copy it, and is never cached.
 
-interface JoinLineProps {
+interface JoinCommandProps {
   readonly connectionId: string
   readonly role: JoinRole
-  /** What such a node may do, one clause. */
-  readonly about: string
-  /** As in `SWMTKN-1-3p9k…x7q2`. */
+  readonly description: string
+  /** For example, `SWMTKN-1-3p9k…x7q2`. */
   readonly masked: string
   readonly joinAddress: string
 }
 
 const names: Readonly<Record<JoinRole, string>> = { worker: 'Worker', manager: 'Manager' }
-/** How long the button says that it copied, milliseconds. */
-const saidMs = 1500
+const COPIED_FEEDBACK_MS = 1500
 
-function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLineProps) {
+function JoinCommand({ connectionId, role, description, masked, joinAddress }: JoinCommandProps) {
   const client = useClient()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
   const [shown, setShown] = useState<string | null>(null)
   const [copied, setCopied] = useState(false)
-  const leaving = useRef<AbortController | null>(null)
+  const unmount = useRef<AbortController | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    leaving.current = stop
+    unmount.current = stop
     return () => stop.abort()
   }, [])
   useEffect(() => {
     if (!copied) return undefined
-    const timer = setTimeout(() => setCopied(false), saidMs)
+    const timer = setTimeout(() => setCopied(false), COPIED_FEEDBACK_MS)
     return () => clearTimeout(timer)
   }, [copied])
 
-  /** Asks for the whole line and hands it over, unless the page was left meanwhile. */
-  const withLine = async (take: (line: string) => Promise<void> | void) => {
-    const signal = leaving.current?.signal
+  /** Fetches the unmasked command. Skips the callback if the component has unmounted. */
+  const withCommand = async (handle: (line: string) => Promise<void> | void) => {
+    const signal = unmount.current?.signal
     try {
       const { command } = await client.swarm.joinToken(
         { connectionId, role },
         signal === undefined ? {} : { signal },
       )
-      if (signal?.aborted !== true) await take(command)
+      if (signal?.aborted !== true) await handle(command)
     } catch (error) {
-      if (signal?.aborted !== true) tellFailure(error)
+      if (signal?.aborted !== true) notifyError(error)
     }
   }
-  const reveal = () => (shown === null ? void withLine(setShown) : setShown(null))
+  const reveal = () => (shown === null ? void withCommand(setShown) : setShown(null))
   const copy = () =>
-    void withLine(async (line) => {
+    void withCommand(async (line) => {
       await navigator.clipboard.writeText(line)
       setCopied(true)
     })
   const name = names[role]
-  const eye = shown === null ? `Show the ${role} token` : `Hide the ${role} token`
+  const toggleLabel = shown === null ? `Show the ${role} token` : `Hide the ${role} token`
   return (
-    <div className={classes.join} role="group" aria-label={`${name} join line`}>
+    <div className={classes.join} role="group" aria-label={`${name} join command`}>
       <div className={classes.joinHead}>
         <b>{name}</b>
-        <span className={classes.joinAbout}>{about}</span>
+        <span className={classes.joinDescription}>{description}</span>
         <DisabledReason reason={blocked}>
           <Button
             variant="subtle"
@@ -182,12 +176,18 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
           tabIndex={0}
           className={classes.joinText}
           data-whole={shown !== null || undefined}
-          aria-label={`${name} join line`}
+          aria-label={`${name} join command`}
         >
-          {shown ?? <MaskedLine masked={masked} joinAddress={joinAddress} />}
+          {shown ?? <MaskedCommand masked={masked} joinAddress={joinAddress} />}
         </pre>
         <DisabledReason reason={blocked}>
-          <ActionIcon size="xs" aria-label={eye} aria-pressed={shown !== null} title={eye} onClick={reveal}>
+          <ActionIcon
+            size="xs"
+            aria-label={toggleLabel}
+            aria-pressed={shown !== null}
+            title={toggleLabel}
+            onClick={reveal}
+          >
             {shown === null ? (
               <IconEye size={15} stroke={1.6} aria-hidden />
             ) : (
@@ -200,10 +200,10 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
             size="xs"
             variant="default"
             className={classes.joinCopy ?? ''}
-            aria-label={`${copied ? 'Copied' : 'Copy line'} for ${role}s`}
+            aria-label={`${copied ? 'Copied' : 'Copy'} for ${role}s`}
             onClick={copy}
           >
-            {copied ? 'Copied' : 'Copy line'}
+            {copied ? 'Copied' : 'Copy'}
           </Button>
         </DisabledReason>
       </div>
@@ -211,7 +211,7 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
   )
 }
 
-function MaskedLine({ masked, joinAddress }: Pick<JoinLineProps, 'masked' | 'joinAddress'>) {
+function MaskedCommand({ masked, joinAddress }: Pick<JoinCommandProps, 'masked' | 'joinAddress'>) {
   const [before = '', after = ''] = masked.split('…', 2)
   return (
     <>

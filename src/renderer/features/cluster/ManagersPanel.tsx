@@ -1,4 +1,4 @@
-// The managers: quorum drawn, and each of them with its state, address, distance from here and zone.
+// Shows the quorum diagram and each manager's state, address, latency and zone.
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
@@ -11,14 +11,14 @@ import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { QuorumComb } from '../../ui/QuorumComb.tsx'
+import { QuorumDiagram } from '../../ui/QuorumDiagram.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { useNodeLinks } from '../nodes/useNodeLinks.ts'
-import { quorumWords } from '../overview/quorumWords.ts'
-import { withoutCommonPart } from '../overview/shortNames.ts'
+import { describeQuorum } from '../overview/describeQuorum.ts'
+import { stripCommonPrefix } from '../overview/shortNames.ts'
 import classes from './Cluster.module.css'
 
 export function ManagersPanel() {
@@ -33,7 +33,7 @@ export function ManagersPanel() {
     () => managerRows(nodes, links, { nodeId, latencyMs }),
     [nodes, links, nodeId, latencyMs],
   )
-  const quorum = health === null ? null : quorumInShort(health.quorum)
+  const quorum = health === null ? null : summarizeQuorum(health.quorum)
   return (
     <Panel
       title="Managers"
@@ -41,13 +41,13 @@ export function ManagersPanel() {
       flush
       action={
         quorum !== null && (
-          <StatusWord status={quorum.status} strong>
+          <StatusLabel status={quorum.status} strong>
             {quorum.word}
-          </StatusWord>
+          </StatusLabel>
         )
       }
     >
-      {rows.length === 0 ? <LoadingRows label="Reading the managers" rows={3} /> : <Managers rows={rows} />}
+      {rows.length === 0 ? <LoadingRows label="Loading managers" rows={3} /> : <Managers rows={rows} />}
     </Panel>
   )
 }
@@ -55,7 +55,7 @@ export function ManagersPanel() {
 function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   const connectionId = useConnectionId()
   const shortNames = useMemo(
-    () => withoutCommonPart(rows.map(({ id, name }) => ({ id, hostname: name }))),
+    () => stripCommonPrefix(rows.map(({ id, name }) => ({ id, hostname: name }))),
     [rows],
   )
   const withZone = rows.some((row) => row.zone !== null)
@@ -63,7 +63,7 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   return (
     <div className={classes.managers}>
       <div className={classes.quorum}>
-        <QuorumComb
+        <QuorumDiagram
           managers={rows.map(({ id, name, leader, reachable, latencyMs }) => ({
             id,
             name: shortNames.get(id) ?? name,
@@ -96,7 +96,7 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
               label: 'State',
               render: (row) => (
                 <>
-                  <StatusWord status={row.state.status}>{row.state.word}</StatusWord>
+                  <StatusLabel status={row.state.status}>{row.state.word}</StatusLabel>
                   {!row.reachable && (
                     <Link to={address.recovery(connectionId)} className={classes.remedy}>
                       What to do
@@ -111,8 +111,8 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
               render: (row) => (row.address === '' ? <Dash label="no address" /> : row.address),
             },
             withLatency && {
-              label: 'Answer',
-              tooltip: 'A round trip from here to its engine',
+              label: 'Latency',
+              tooltip: 'Round-trip time from Swarmdeck to Docker on this node',
               align: 'right',
               className: classes.latency,
               render: (row) =>
@@ -126,29 +126,27 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   )
 }
 
-// The managers as rows, and quorum in a few words. Pure.
-
 export interface ManagerRow {
   readonly id: string
   readonly name: string
   readonly leader: boolean
   readonly reachable: boolean
-  readonly state: StatusAndWord
+  readonly state: LabeledStatus
   readonly address: string
-  /** How long the link to it takes from here, milliseconds; null where it is not known. */
+  /** Null if not measured. */
   readonly latencyMs: number | null
-  /** From its labels; null where it has none. */
+  /** Read from the node's labels. */
   readonly zone: string | null
 }
 
-/** Labels that say where a machine stands, the first that is there. */
+/** The first of these labels that is set gives the zone. */
 const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/zone', 'rack', 'region']
 
-/** @param links by node id, null until they are known @param own the node that the connection itself talks to, with its latency */
+/** @param links node connections by node ID, or null while loading */
 export function managerRows(
   nodes: readonly SwarmNode[],
   links: ReadonlyMap<string, NodeLink> | null,
-  own: { readonly nodeId: string | null; readonly latencyMs: number | null },
+  connected: { readonly nodeId: string | null; readonly latencyMs: number | null },
 ): readonly ManagerRow[] {
   return nodes
     .flatMap((node): readonly ManagerRow[] => {
@@ -166,7 +164,12 @@ export function managerRows(
             ? { status: 'ok', word: leader ? 'Leader' : 'Reachable' }
             : { status: 'bad', word: reachability === 'unknown' ? 'Unknown' : 'Unreachable' },
           address,
-          latencyMs: node.id === own.nodeId ? own.latencyMs : link?.state === 'ready' ? link.latencyMs : null,
+          latencyMs:
+            node.id === connected.nodeId
+              ? connected.latencyMs
+              : link?.state === 'ready'
+                ? link.latencyMs
+                : null,
           zone:
             zoneLabels.map((label) => node.labels[label]).find((each) => each !== undefined && each !== '') ??
             null,
@@ -176,10 +179,10 @@ export function managerRows(
     .sort((a, b) => Number(b.leader) - Number(a.leader) || byName(a.name, b.name))
 }
 
-/** As in `Quorum holds, 1 may be lost`. */
-export function quorumInShort(quorum: ClusterHealth['quorum']): StatusAndWord {
-  const { status, word } = quorumWords(quorum)
+/** The quorum status, followed by how many managers can fail or must recover. */
+export function summarizeQuorum(quorum: ClusterHealth['quorum']): LabeledStatus {
+  const { status, word } = describeQuorum(quorum)
   const spare = quorum.reachable - quorum.needed
-  if (spare < 0) return { status, word: `${word}, ${-spare} must come back` }
-  return { status, word: `${word}, ${spare === 0 ? 'none' : spare} may be lost` }
+  if (spare < 0) return { status, word: `${word}, ${-spare} must recover` }
+  return { status, word: `${word}, ${spare === 0 ? 'none' : spare} can fail` }
 }

@@ -1,4 +1,4 @@
-// Puts a backup back: which one, where it goes, what becomes of what is there; then the question with its typed name.
+// Lets the user choose a backup, then previews and confirms the restore.
 import { Button, Radio } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -11,8 +11,8 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { backupFolder, engineInWords } from './backupFacts.ts'
-import { KeyedAction } from './KeyedAction.tsx'
+import { backupFolder, formatEngineVersion } from './backupFacts.ts'
+import { RecoveryActionForm } from './RecoveryActionForm.tsx'
 import classes from './Cluster.module.css'
 
 export interface RestoreDialogProps {
@@ -20,22 +20,27 @@ export interface RestoreDialogProps {
   readonly control: DialogControl
 }
 
-/** Every backup is offered: the machine may be one that never was in that swarm. */
+/** Lists the backups of all swarms, because the target node may never have been a member. */
 export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, null))
   const [chosen, setChosen] = useState<Backup | null>(null)
   if (chosen !== null) {
     return (
-      <Ask connectionId={connectionId} backup={chosen} control={control} onBack={() => setChosen(null)} />
+      <ConfirmRestore
+        connectionId={connectionId}
+        backup={chosen}
+        control={control}
+        onBack={() => setChosen(null)}
+      />
     )
   }
   if (backups.data !== undefined) {
     return (
-      <Choose
+      <BackupPicker
         backups={backups.data}
-        looking={backups.isFetching}
-        onLook={() => void backups.refetch()}
+        isRefreshing={backups.isFetching}
+        onRefresh={() => void backups.refetch()}
         onChoose={setChosen}
         onClose={control.close}
       />
@@ -44,7 +49,7 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   return (
     <div className={classes.form}>
       {backups.error === null ? (
-        <LoadingRows label="Reading the backups" rows={3} />
+        <LoadingRows label="Loading backups" rows={3} />
       ) : (
         <ErrorNotice
           error={errorData(backups.error)}
@@ -62,24 +67,23 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   )
 }
 
-interface ChooseProps {
+interface BackupPickerProps {
   readonly backups: readonly Backup[]
-  readonly looking: boolean
-  /** Reads the list again. */
-  readonly onLook: () => void
+  readonly isRefreshing: boolean
+  readonly onRefresh: () => void
   readonly onChoose: (backup: Backup) => void
   readonly onClose: () => void
 }
 
-function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
+function BackupPicker({ backups, isRefreshing, onRefresh, onChoose, onClose }: BackupPickerProps) {
   const [id, setId] = useState<string | null>(null)
   const backup = backups.find((each) => each.id === id) ?? backups[0]
   return (
     <div className={classes.form}>
       {backups.length === 0 ? (
-        <p className={classes.words}>No backup is kept here.</p>
+        <p className={classes.description}>No backups found.</p>
       ) : (
-        <Radio.Group label="Which backup" value={backup?.id ?? ''} onChange={setId}>
+        <Radio.Group label="Backup to restore" value={backup?.id ?? ''} onChange={setId}>
           <div className={classes.choices}>
             {backups.map((each) => (
               <Radio
@@ -90,16 +94,16 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
                     {each.connectionName}, {each.node}, <RelativeTime at={each.at} suffix="ago" />
                   </>
                 }
-                description={`${formatExact(each.at)} · ${formatBytes(each.bytes)}${engineInWords(each)}${each.autolock ? ' · needs the unlock key of that time' : ''}`}
+                description={`${formatExact(each.at)} · ${formatBytes(each.bytes)}${formatEngineVersion(each)}${each.autolock ? ' · requires its original unlock key' : ''}`}
               />
             ))}
           </div>
         </Radio.Group>
       )}
-      <SavedElsewhere looking={looking} onLook={onLook} />
+      <ImportHint isRefreshing={isRefreshing} onRefresh={onRefresh} />
       <div className={classes.foot}>
-        <span className={classes.note}>Nothing happens yet.</span>
-        {/* It takes the place of the focused button that was there while the backups were read. */}
+        <span className={classes.note}>You can review the changes in the next step.</span>
+        {/* Takes over focus from the Cancel button that was shown while loading. */}
         <Button variant="default" size="md" onClick={onClose} autoFocus>
           Cancel
         </Button>
@@ -115,41 +119,43 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
   )
 }
 
-/** The way back for a file that was saved from the list of backups, perhaps by a machine that is lost. */
-function SavedElsewhere({ looking, onLook }: Pick<ChooseProps, 'looking' | 'onLook'>) {
+/** Explains how to import a backup file, for example if the computer that made it is lost. */
+function ImportHint({ isRefreshing, onRefresh }: Pick<BackupPickerProps, 'isRefreshing' | 'onRefresh'>) {
   const { data } = useQuery(appInfoQuery(useClient()))
   return (
     <div className={classes.note}>
-      A backup that was saved as a file: put its .tar.gz into{' '}
+      To restore from a file, copy the .tar.gz into{' '}
       {data === undefined ? (
-        'the folder backups of the data folder'
+        'the backups folder inside the data folder'
       ) : (
         <code>{backupFolder(data.dataDir)}</code>
       )}{' '}
-      on the machine that Swarmdeck runs on.{' '}
-      <Button variant="subtle" size="xs" loading={looking} onClick={onLook}>
-        Look again
+      on the computer that runs Swarmdeck.{' '}
+      <Button variant="subtle" size="xs" loading={isRefreshing} onClick={onRefresh}>
+        Refresh
       </Button>
     </div>
   )
 }
 
-interface AskProps extends RestoreDialogProps {
+interface ConfirmRestoreProps extends RestoreDialogProps {
   readonly backup: Backup
   readonly onBack: () => void
 }
 
-function Ask({ connectionId, backup, control, onBack }: AskProps) {
+function ConfirmRestore({ connectionId, backup, control, onBack }: ConfirmRestoreProps) {
   const base = useMemo(() => ({ kind: 'swarm.restore', backup: backup.id }), [backup.id])
   return (
-    <KeyedAction
+    <RecoveryActionForm
       connectionId={connectionId}
       base={base}
       control={control}
       confirm="Restore backup"
-      usualAddress={backup.nodeAddress}
+      defaultAddress={backup.nodeAddress}
       keyNote={
-        backup.autolock ? 'Autolock was on: the key of that time. Empty: the one that is kept here.' : null
+        backup.autolock
+          ? 'Autolock was on. Enter the key from when the backup was made, or leave empty to use the saved key.'
+          : null
       }
     >
       <div>
@@ -157,6 +163,6 @@ function Ask({ connectionId, backup, control, onBack }: AskProps) {
           Choose another backup
         </Button>
       </div>
-    </KeyedAction>
+    </RecoveryActionForm>
   )
 }

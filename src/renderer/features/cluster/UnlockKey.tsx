@@ -1,4 +1,4 @@
-// The key that unlocks managers, asked for only to be shown, and forgotten with the dialog. Whether Swarmdeck keeps it.
+// Shows the unlock key and offers to save it in Swarmdeck. The key is discarded when the dialog closes.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
@@ -10,65 +10,65 @@ import { appInfoQuery, keys, swarmDetailsQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { secretsKept } from '../connections/secretsKept.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { describeSecretStorage } from '../connections/secretStorageNote.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import classes from './Cluster.module.css'
 
 export interface UnlockKeyProps {
   readonly connectionId: string
   readonly onClose: () => void
-  /** Nobody has stored it yet: closing waits for the user's word. */
+  /** If true, the user must confirm that the key is stored before closing. */
   readonly isNew?: boolean
-  /** The set-up that made the swarm: it still holds the first key where no manager tells it. */
+  /** The setup that created the swarm. Its copy of the key is used if no manager can provide one. */
   readonly setupId?: string
 }
 
 export function UnlockKey(props: UnlockKeyProps) {
   const [attempt, setAttempt] = useState(0)
-  return <ReadKey key={attempt} {...props} retry={() => setAttempt(attempt + 1)} />
+  return <KeyView key={attempt} {...props} retry={() => setAttempt(attempt + 1)} />
 }
 
-interface ReadKeyProps extends UnlockKeyProps {
+interface KeyViewProps extends UnlockKeyProps {
   readonly retry: () => void
 }
 
-function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadKeyProps) {
-  const { key, error, isFirst } = useUnlockKey(connectionId, setupId)
+function KeyView({ connectionId, onClose, retry, isNew = false, setupId }: KeyViewProps) {
+  const { key, error, isFromSetup } = useUnlockKey(connectionId, setupId)
   const [stored, setStored] = useState(!isNew)
   if (error !== null) {
     return (
       <div className={classes.form}>
         <ErrorNotice error={error} title="The unlock key could not be read." onRetry={retry} />
-        <CloseFoot onClose={onClose} closable />
+        <CloseFooter onClose={onClose} closable />
       </div>
     )
   }
-  if (key === null) return <LoadingRows label="Reading the unlock key" rows={2} />
+  if (key === null) return <LoadingRows label="Loading the unlock key" rows={2} />
   if (key === '') {
     return (
       <div className={classes.form}>
-        <p className={classes.words}>Autolock is off, so there is no key.</p>
-        <CloseFoot onClose={onClose} closable />
+        <p className={classes.description}>Autolock is off, so there is no key.</p>
+        <CloseFooter onClose={onClose} closable />
       </div>
     )
   }
   return (
     <div className={classes.form}>
-      <p className={classes.words}>
-        After a restart a manager stays locked until it is given this key. Without it, what that manager holds
-        is lost; store it where you find it when the whole cluster is down.
+      <p className={classes.description}>
+        After a restart, a manager stays locked until you enter this key. Without it, that manager’s data
+        cannot be recovered. Store it somewhere you can reach even if the whole cluster is down.
       </p>
       <div className={classes.key}>
         <code>{key}</code>
         <CopyButton text={key} label="Copy the key" />
       </div>
-      {isFirst ? (
+      {isFromSetup ? (
         <p className={classes.note}>
-          No manager tells its key now: this is the one that the swarm was made with. It opens the managers
-          unless the key was changed since.
+          No manager can provide the current key, so this is the key from when the swarm was created. It works
+          unless the key has been rotated since.
         </p>
       ) : (
-        <KeepKey connectionId={connectionId} />
+        <SaveKeyCheckbox connectionId={connectionId} />
       )}
       {isNew && (
         <Checkbox
@@ -78,15 +78,15 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
           data-autofocus
         />
       )}
-      <CloseFoot onClose={onClose} closable={stored} />
+      <CloseFooter onClose={onClose} closable={stored} />
     </div>
   )
 }
 
-function CloseFoot({ onClose, closable }: { readonly onClose: () => void; readonly closable: boolean }) {
+function CloseFooter({ onClose, closable }: { readonly onClose: () => void; readonly closable: boolean }) {
   return (
     <div className={classes.foot}>
-      <span className={classes.note}>{closable ? '' : 'It is not shown again by itself.'}</span>
+      <span className={classes.note}>{closable ? '' : 'The key will not be shown again automatically.'}</span>
       <Button size="md" variant="default" disabled={!closable} onClick={onClose}>
         Close
       </Button>
@@ -94,32 +94,32 @@ function CloseFoot({ onClose, closable }: { readonly onClose: () => void; readon
   )
 }
 
-/** Keeps the key in the secret store, and says where that is and whether it outlives the program. */
-function KeepKey({ connectionId }: { readonly connectionId: string }) {
+/** The description explains where the key is stored and whether it survives a restart. */
+function SaveKeyCheckbox({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const queryClient = useQueryClient()
   const app = useQuery(appInfoQuery(client))
   const details = useQuery(swarmDetailsQuery(client, connectionId))
-  const [wanted, setWanted] = useState<boolean | null>(null)
-  const kept = wanted ?? details.data?.unlockKeyKept ?? false
-  const keep = async (next: boolean) => {
-    setWanted(next)
+  const [optimistic, setOptimistic] = useState<boolean | null>(null)
+  const isSaved = optimistic ?? details.data?.unlockKeyKept ?? false
+  const setSaved = async (next: boolean) => {
+    setOptimistic(next)
     try {
       await client.swarm.keepUnlockKey({ connectionId, keep: next })
     } catch (thrown) {
-      setWanted(!next)
-      tellFailure(thrown)
+      setOptimistic(!next)
+      notifyError(thrown)
     }
     await queryClient.invalidateQueries({ queryKey: keys.swarm(connectionId) })
   }
   return (
     <Checkbox
-      label="Keep it in Swarmdeck"
+      label="Save the key in Swarmdeck"
       classNames={{ body: classes.checkTop ?? '' }}
-      description={secretsKept(app.data?.secrets ?? null)}
-      checked={kept}
+      description={describeSecretStorage(app.data?.secrets ?? null)}
+      checked={isSaved}
       disabled={details.data === undefined}
-      onChange={(event) => void keep(event.currentTarget.checked)}
+      onChange={(event) => void setSaved(event.currentTarget.checked)}
     />
   )
 }
@@ -127,21 +127,21 @@ function KeepKey({ connectionId }: { readonly connectionId: string }) {
 interface KeyOrError {
   readonly key: string | null
   readonly error: AppErrorData | null
-  /** As its set-up holds it, not as a manager says it now. */
-  readonly isFirst?: boolean
+  /** True if the key came from the setup instead of a manager. */
+  readonly isFromSetup?: boolean
 }
-/** Held by this component alone: no cache ever sees it. */
+/** Uses component state, so that the key never enters the query cache. */
 function useUnlockKey(connectionId: string, setupId: string | undefined): KeyOrError {
   const client = useClient()
-  const [held, setHeld] = useState<KeyOrError>({ key: null, error: null })
+  const [result, setResult] = useState<KeyOrError>({ key: null, error: null })
   useEffect(() => {
     const stop = new AbortController()
-    void readKey(client, { connectionId, setupId }, stop.signal).then((answer) =>
-      stop.signal.aborted ? undefined : setHeld(answer),
+    void readKey(client, { connectionId, setupId }, stop.signal).then((response) =>
+      stop.signal.aborted ? undefined : setResult(response),
     )
     return () => stop.abort()
   }, [client, connectionId, setupId])
-  return held
+  return result
 }
 
 async function readKey(
@@ -153,13 +153,15 @@ async function readKey(
     const { key } = await client.swarm.unlockKey({ connectionId }, { signal })
     return { key, error: null }
   } catch (error) {
-    const first = setupId === undefined ? '' : await firstKey(client, setupId, signal)
-    return first === '' ? { key: null, error: errorData(error) } : { key: first, error: null, isFirst: true }
+    const setupKey = setupId === undefined ? '' : await readSetupKey(client, setupId, signal)
+    return setupKey === ''
+      ? { key: null, error: errorData(error) }
+      : { key: setupKey, error: null, isFromSetup: true }
   }
 }
 
-/** Empty where there is none: why no manager tells the key says more then. */
-async function firstKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
+/** Returns an empty string on failure, because the manager's error is the more useful one to show. */
+async function readSetupKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
   try {
     return (await client.setup.unlockKey({ id: setupId }, { signal })).key
   } catch {

@@ -1,10 +1,10 @@
-// Every dialog about connections, one at a time; opened from anywhere through the context.
+// Renders the connection dialogs, one at a time. Any component can open them through the context.
 import { Modal, PasswordInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState, useMemo, type ReactNode } from 'react'
 import { useNavigate, useMatch } from 'react-router'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
-import type { LinkState, Connection, FoundPlace } from '../../../shared/model/connection.ts'
+import type { LinkState, Connection, DiscoveredEndpoint } from '../../../shared/model/connection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'
@@ -12,62 +12,62 @@ import { errorData } from '../../api/followStream.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validIf } from '../../ui/form/validation.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { ConfirmDialog } from '../../ui/ConfirmDialog.tsx'
 import { AddressDialog } from './AddressDialog.tsx'
 import { formOf, readForm, withKey } from './connectionForm.ts'
-import { FirstContactDialog } from './FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from './VerifyHostKeyDialog.tsx'
 import { ConnectionDialogsContext, type ConnectionDialogActions } from './connectionDialogsContext.ts'
-import { hopOf, hostKeyOf } from './hostKeyDetails.ts'
+import { hopOf, hostKeyOf } from './sshErrorDetails.ts'
 import { KeyFileField } from './KeyFileField.tsx'
-import { aboutSecret } from './LinkRemedy.tsx'
-import { QuestionFields } from './QuestionFields.tsx'
-import { useSecretsKept } from './secretsKept.ts'
-import { tellFailure } from './tellFailure.ts'
+import { missingSecretCodes } from './ConnectionFix.tsx'
+import { AuthPromptFields } from './AuthPromptFields.tsx'
+import { useSecretStorageNote } from './secretStorageNote.ts'
+import { notifyError } from './notifyError.ts'
 
 type LinkDialogKind = 'meet' | 'key' | 'secret'
-type Open =
-  | { readonly kind: 'add'; readonly place: FoundPlace | null }
-  | { readonly kind: 'edit'; readonly connection: Connection; readonly place: FoundPlace | null }
+type OpenDialog =
+  | { readonly kind: 'add'; readonly place: DiscoveredEndpoint | null }
+  | { readonly kind: 'edit'; readonly connection: Connection; readonly place: DiscoveredEndpoint | null }
   | { readonly kind: 'remove'; readonly connection: Connection }
   | { readonly kind: LinkDialogKind; readonly connectionId: string }
 
 export function ConnectionDialogs({ children }: { readonly children: ReactNode }) {
-  const [open, setOpen] = useState<Open | null>(null)
-  const [secretsOf, setSecretsOf] = useState<readonly string[]>([])
-  const blocked = useProgramBlock()
+  const [open, setOpen] = useState<OpenDialog | null>(null)
+  const [secretQueue, setSecretQueue] = useState<readonly string[]>([])
+  const blocked = useGlobalRoleBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
     // "Add Cluster" in the native menu also works while a dialog is open. That dialog stays, so its input is not lost.
-    const unlessBlocked = (next: Open) =>
+    const unlessBlocked = (next: OpenDialog) =>
       blocked === null
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
-        : tellFailure(new AppError('access.denied', `${blocked}.`))
+        : notifyError(new AppError('access.denied', `${blocked}.`))
     return {
       add: (place) => unlessBlocked({ kind: 'add', place: place ?? null }),
       edit: (connection, place) => unlessBlocked({ kind: 'edit', connection, place: place ?? null }),
       remove: (connection) => unlessBlocked({ kind: 'remove', connection }),
-      meet: (connectionId) => setOpen({ kind: 'meet', connectionId }),
-      askKey: (connectionId) => setOpen({ kind: 'key', connectionId }),
-      askSecret: (connectionId) => setOpen({ kind: 'secret', connectionId }),
-      askSecrets: setSecretsOf,
+      verifyHostKey: (connectionId) => setOpen({ kind: 'meet', connectionId }),
+      promptForKey: (connectionId) => setOpen({ kind: 'key', connectionId }),
+      promptForSecret: (connectionId) => setOpen({ kind: 'secret', connectionId }),
+      promptForSecrets: setSecretQueue,
     }
   }, [blocked])
   const close = () => setOpen(null)
   return (
     <ConnectionDialogsContext value={actions}>
       {children}
-      {open?.kind === 'add' && <AddressDialog place={open.place} onClose={close} />}
+      {open?.kind === 'add' && <AddressDialog discovered={open.place} onClose={close} />}
       {open?.kind === 'edit' && (
-        <AddressDialog connection={open.connection} place={open.place} onClose={close} />
+        <AddressDialog connection={open.connection} discovered={open.place} onClose={close} />
       )}
       {open?.kind === 'remove' && <RemoveDialog connection={open.connection} onClose={close} />}
       {(open?.kind === 'meet' || open?.kind === 'key' || open?.kind === 'secret') && (
         <LinkDialog kind={open.kind} connectionId={open.connectionId} onClose={close} />
       )}
       {open === null && (
-        <SecretsInTurn
-          connectionIds={secretsOf}
-          onAsked={(id) => setSecretsOf((before) => before.filter((each) => each !== id))}
+        <SecretPromptQueue
+          connectionIds={secretQueue}
+          onDone={(id) => setSecretQueue((before) => before.filter((each) => each !== id))}
         />
       )}
     </ConnectionDialogsContext>
@@ -80,24 +80,26 @@ interface LinkDialogProps {
   readonly onClose: () => void
 }
 
-interface SecretsInTurnProps {
+interface SecretPromptQueueProps {
   readonly connectionIds: readonly string[]
-  readonly onAsked: (connectionId: string) => void
+  readonly onDone: (connectionId: string) => void
 }
 
-/** Asks for one secret after the other; then for what servers ask. */
-function SecretsInTurn({ connectionIds, onAsked }: SecretsInTurnProps) {
+/** Prompts for missing secrets one at a time, then shows any interactive server prompts. */
+function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   const { list } = useConnections()
   const next = list?.find(
     ({ connection, glance: { link } }) =>
-      connectionIds.includes(connection.id) && link.state === 'failed' && aboutSecret.has(link.error.code),
+      connectionIds.includes(connection.id) &&
+      link.state === 'failed' &&
+      missingSecretCodes.has(link.error.code),
   )
-  if (next === undefined) return <AskDialog />
+  if (next === undefined) return <AuthPromptDialog />
   const { id } = next.connection
-  return <LinkDialog key={id} kind="secret" connectionId={id} onClose={() => onAsked(id)} />
+  return <LinkDialog key={id} kind="secret" connectionId={id} onClose={() => onDone(id)} />
 }
 
-/** A dialog about what a failed link waits for; gone when it no longer does. */
+/** Prompts for the input that a failed connection needs, and closes once it is no longer needed. */
 function LinkDialog({ kind, connectionId, onClose }: LinkDialogProps) {
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)
@@ -109,10 +111,8 @@ function LinkDialog({ kind, connectionId, onClose }: LinkDialogProps) {
   if (kind === 'key') return <KeyDialog connection={saved.connection} error={link.error} onClose={onClose} />
   const hostKey = hostKeyOf(link.error)
   if (hostKey === null || link.error.code !== 'ssh.hostKeyUnknown') return null
-  return <FirstContactDialog name={saved.connection.name} hostKey={hostKey} onClose={onClose} />
+  return <VerifyHostKeyDialog name={saved.connection.name} hostKey={hostKey} onClose={onClose} />
 }
-
-// Forgetting a connection: what goes, what stays.
 
 interface RemoveDialogProps {
   readonly connection: Connection
@@ -122,12 +122,12 @@ interface RemoveDialogProps {
 function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
   const client = useClient()
   const navigate = useNavigate()
-  const isHere = useMatch('/c/:connectionId/*')?.params.connectionId === connection.id
+  const isCurrent = useMatch('/c/:connectionId/*')?.params.connectionId === connection.id
   const remove = useMutation({
     mutationFn: async () => {
       await client.connections.remove({ id: connection.id })
       onClose()
-      if (isHere) await navigate(address.welcome)
+      if (isCurrent) await navigate(address.welcome)
     },
   })
   return (
@@ -140,11 +140,11 @@ function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
         connection.demo
           ? [{ tone: 'warn', text: 'The demo swarm stops.', detail: 'Opening it again starts a fresh one.' }]
           : [
-              { tone: 'ok', text: 'The cluster goes on as it is.', detail: 'Nothing on it is changed.' },
+              { tone: 'ok', text: 'The cluster keeps running.', detail: 'Nothing on it is changed.' },
               {
                 tone: 'warn',
-                text: 'Its address and saved secrets are forgotten.',
-                detail: 'Key files, known_hosts and the audit log stay.',
+                text: 'Its address and saved credentials are deleted.',
+                detail: 'Key files, known_hosts and the audit log are kept.',
               },
             ]
       }
@@ -164,7 +164,7 @@ interface ErrorDialogProps {
   readonly onClose: () => void
 }
 
-// Has one key chosen where the server refused to look at all of them.
+// Lets the user choose a key if the server disconnected before all keys were tried.
 
 function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
@@ -174,9 +174,9 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   })
   const connect = async (path: string) => {
     const chosen = withKey(formOf(connection), hopOf(error), path)
-    const read = chosen && readForm(chosen.form, connection.endpoint)
-    if (read === null || 'errors' in read) return
-    await client.connections.update({ id: connection.id, endpoint: read.draft.endpoint })
+    const parsed = chosen && readForm(chosen.form, connection.endpoint)
+    if (parsed === null || 'errors' in parsed) return
+    await client.connections.update({ id: connection.id, endpoint: parsed.draft.endpoint })
     await client.connections.connect({ id: connection.id })
     onClose()
   }
@@ -196,18 +196,18 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   )
 }
 
-// Asks for the password or passphrase that a link waits for, says which machine it is for and whether it is kept.
+// Prompts for a missing password or passphrase, and shows which host it is for and whether it is saved.
 
 function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
-  const secretsNote = useSecretsKept()
+  const secretsNote = useSecretStorageNote()
   const form = useFormState({
     initial: { secret: '' },
     validate: ({ secret }) => validIf(secret !== '', secret),
   })
   const hop = hopOf(error)
   const isPassphrase = error.code === 'ssh.passphraseNeeded'
-  const what = isPassphrase ? 'passphrase' : 'password'
+  const secretKind = isPassphrase ? 'passphrase' : 'password'
 
   const connect = async (secret: string) => {
     await client.connections.provideSecret({ id: connection.id, secret, hop })
@@ -230,10 +230,10 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
         note={secretsNote}
       >
         <PasswordInput
-          label={`The ${what} of ${machineOf(connection, hop)}`}
+          label={`Enter the ${secretKind} for ${formatHop(connection, hop)}`}
           {...form.text('secret')}
           autoComplete="off"
-          visibilityToggleButtonProps={{ 'aria-label': `Show the ${what}` }}
+          visibilityToggleButtonProps={{ 'aria-label': `Show the ${secretKind}` }}
           data-autofocus
         />
       </DialogForm>
@@ -241,24 +241,24 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   )
 }
 
-/** As in `deploy@10.20.0.11`, or that of the jump host that asks. */
-function machineOf({ endpoint }: Connection, hop: number): string {
+/** Formats the target or jump host, for example `deploy@10.20.0.11`. */
+function formatHop({ endpoint }: Connection, hop: number): string {
   if (endpoint.kind !== 'ssh') return 'this connection'
   const machine = hop === 0 ? endpoint : endpoint.jump[hop - 1]
   return machine === undefined ? 'this connection' : `${machine.user}@${machine.host}`
 }
 
-// A server that asks questions (keyboard-interactive): shown as it asks them, answered or given up.
+// Keyboard-interactive SSH authentication.
 
-type Asking = Extract<LinkState, { state: 'asking' }>
+type PromptState = Extract<LinkState, { state: 'asking' }>
 
-/** Opens by itself for the first link that asks. */
-function AskDialog() {
+/** Opens automatically for the first connection with a pending prompt. */
+function AuthPromptDialog() {
   const { list } = useConnections()
   for (const { connection, glance } of list ?? []) {
     if (glance.link.state === 'asking') {
       return (
-        <Questions
+        <PromptForm
           key={glance.link.askId}
           connectionId={connection.id}
           name={connection.name}
@@ -270,41 +270,41 @@ function AskDialog() {
   return null
 }
 
-interface QuestionsProps {
+interface PromptFormProps {
   readonly connectionId: string
   readonly name: string
-  readonly link: Asking
+  readonly link: PromptState
 }
 
-function Questions({ connectionId, name, link }: QuestionsProps) {
+function PromptForm({ connectionId, name, link }: PromptFormProps) {
   const client = useClient()
   const form = useFormState({ initial: { answers: link.prompts.map(() => '') } })
   const [isSent, setSent] = useState(false)
-  const send = (given: string[] | null) => {
+  const send = (values: string[] | null) => {
     setSent(true)
     client.connections
-      .answer({ id: connectionId, askId: link.askId, answers: given })
+      .answer({ id: connectionId, askId: link.askId, answers: values })
       .catch((error: unknown) => {
         setSent(false)
-        tellFailure(error)
+        notifyError(error)
       })
   }
   return (
-    <Modal opened={!isSent} onClose={() => send(null)} title={`${name} asks`} withCloseButton={false}>
+    <Modal opened={!isSent} onClose={() => send(null)} title={`Log in to ${name}`} withCloseButton={false}>
       <DialogForm
         form={form}
         onSubmit={({ answers }) => send(answers)}
         onCancel={() => send(null)}
         submitLabel="Answer"
-        cancelLabel="Give up"
-        note="These answers are not kept."
+        cancelLabel="Cancel"
+        note="These answers are not saved."
         intro={
           link.title === ''
-            ? `${link.host} wants to know more before it lets you in.`
+            ? `${link.host} needs more information to log you in.`
             : `${link.host}: ${link.title}`
         }
       >
-        <QuestionFields
+        <AuthPromptFields
           prompts={link.prompts}
           answers={form.values.answers}
           onChange={(answers) => form.set({ answers: [...answers] })}

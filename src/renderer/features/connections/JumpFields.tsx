@@ -1,4 +1,4 @@
-// The jump hosts on the way, in order: each with its own login.
+// The list of jump hosts, in order, each with its own credentials.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { AddButton } from '../../ui/AddButton.tsx'
@@ -10,13 +10,14 @@ import dialog from './Dialog.module.css'
 export interface JumpFieldsProps {
   readonly jump: readonly HopForm[]
   readonly onChange: (jump: readonly HopForm[]) => void
-  /** By path, as in `jump.0.host`. */
+  /** Keyed by path, such as `jump.0.host`. */
   readonly errors: FieldErrors
   readonly secretKnown: boolean
 }
 
 export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsProps) {
-  const set = (index: number, hop: HopForm) => onChange(jump.map((each, at) => (at === index ? hop : each)))
+  const set = (index: number, hop: HopForm) =>
+    onChange(jump.map((each, position) => (position === index ? hop : each)))
   return (
     <>
       {jump.map((hop, index) => (
@@ -31,7 +32,7 @@ export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsPr
               <ActionIcon
                 size="xs"
                 aria-label={`Remove jump host ${index + 1}`}
-                onClick={() => onChange(jump.filter((_, at) => at !== index))}
+                onClick={() => onChange(jump.filter((_, position) => position !== index))}
               >
                 <IconX size={14} stroke={1.6} aria-hidden />
               </ActionIcon>

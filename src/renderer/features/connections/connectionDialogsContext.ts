@@ -1,28 +1,26 @@
-// What any part of the page may ask of the dialogs about connections.
 import { createContext, useContext } from 'react'
 import { AppError } from '../../../shared/errors.ts'
-import type { Connection, FoundPlace } from '../../../shared/model/connection.ts'
+import type { Connection, DiscoveredEndpoint } from '../../../shared/model/connection.ts'
 
 export interface ConnectionDialogActions {
-  /** The address form, empty or filled from a found place. */
-  add(place?: FoundPlace): void
-  /** The address form of a saved connection, filled from another place where one is given. */
-  edit(connection: Connection, place?: FoundPlace): void
+  /** Opens the connection form, optionally prefilled. */
+  add(discovered?: DiscoveredEndpoint): void
+  /** Opens the form for a saved connection, optionally prefilled with another endpoint. */
+  edit(connection: Connection, discovered?: DiscoveredEndpoint): void
   remove(connection: Connection): void
-  /** First contact: compare and trust the host key that the link waits for. */
-  meet(connectionId: string): void
-  /** The key to log in with, where the server hung up before the right one came. */
-  askKey(connectionId: string): void
-  /** The password or passphrase that the link waits for. */
-  askSecret(connectionId: string): void
-  /** The same for several, one after the other. */
-  askSecrets(connectionIds: readonly string[]): void
+  verifyHostKey(connectionId: string): void
+  /** For servers that disconnect before the right private key is tried. */
+  promptForKey(connectionId: string): void
+  /** Prompts for the missing password or passphrase. */
+  promptForSecret(connectionId: string): void
+  /** Prompts for each connection in turn. */
+  promptForSecrets(connectionIds: readonly string[]): void
 }
 
 export const ConnectionDialogsContext = createContext<ConnectionDialogActions | null>(null)
 
 export function useConnectionDialogs(): ConnectionDialogActions {
   const dialogs = useContext(ConnectionDialogsContext)
-  if (!dialogs) throw new AppError('internal', 'A part of the page was drawn outside ConnectionDialogs.')
+  if (!dialogs) throw new AppError('internal', 'useConnectionDialogs was called outside ConnectionDialogs.')
   return dialogs
 }

@@ -1,4 +1,4 @@
-// The address form: what the user typed, what it means as a connection, and which field is wrong. Pure.
+// Converts between the connection form and a connection draft, and maps errors to fields.
 import { assertNever } from '../../../shared/errors.ts'
 import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/network/sshAddress.ts'
 import {
@@ -11,16 +11,16 @@ import type { FieldErrors } from '../../ui/form/validation.ts'
 
 export type AuthKind = 'auto' | 'agent' | 'key' | 'password' | 'interactive'
 
-/** One machine on the way, as typed. */
+/** The form values for one SSH hop: the target or a jump host. */
 export interface HopForm {
   readonly host: string
   readonly port: string
   readonly user: string
   readonly auth: AuthKind
   readonly keyPath: string
-  /** The password, or the passphrase of the key; empty keeps what is saved. */
+  /** The password or key passphrase. Empty keeps the saved one. */
   readonly secret: string
-  /** Only for the form's list. */
+  /** React list key. */
   readonly key: string
 }
 
@@ -30,9 +30,8 @@ export interface ConnectionForm {
   readonly kind: 'ssh' | 'local' | 'tls'
   readonly target: HopForm
   readonly jump: readonly HopForm[]
-  /** Where it is not the login's own; empty keeps what is saved. */
+  /** Needed only if it differs from the login password. Empty keeps the saved one. */
   readonly sudoPassword: string
-  /** The engine's socket on the far machine. */
   readonly remoteSocket: string
   readonly localSocket: string
   readonly tlsHost: string
@@ -70,20 +69,20 @@ export const emptyForm = (): ConnectionForm => ({
 })
 
 /** A hop, and the jump hosts that lead to it. */
-interface SpreadHop {
+interface ExpandedHop {
   readonly hop: HopForm
   readonly jump: readonly HopForm[]
 }
 
-/** Puts what the host field holds besides the host where it belongs: `root@10.0.0.1:2222`, or a whole ssh command. */
-export function spreadHop(hop: HopForm): SpreadHop {
-  const read = /[@:\s]/.test(hop.host.trim()) ? parseAddress(hop.host) : null
-  if (read === null || typeof read === 'string') return { hop, jump: [] }
-  const { host, user, port, keyPath } = read
-  // An IPv6 address is only that.
+/** Splits a host field such as `root@10.0.0.1:2222`, or a whole ssh command, into separate fields. */
+export function expandHop(hop: HopForm): ExpandedHop {
+  const parsed = /[@:\s]/.test(hop.host.trim()) ? parseAddress(hop.host) : null
+  if (parsed === null || typeof parsed === 'string') return { hop, jump: [] }
+  const { host, user, port, keyPath } = parsed
+  // A bare IPv6 address contains colons but has nothing to split.
   if (host === hop.host && user === null && port === null && keyPath === null) return { hop, jump: [] }
-  const key = read.keyPath === null ? {} : ({ auth: 'key', keyPath: read.keyPath, secret: '' } as const)
-  return { hop: { ...hop, ...addressOf(read, hop), ...key }, jump: read.jump.map(jumpOf) }
+  const key = parsed.keyPath === null ? {} : ({ auth: 'key', keyPath: parsed.keyPath, secret: '' } as const)
+  return { hop: { ...hop, ...addressOf(parsed, hop), ...key }, jump: parsed.jump.map(jumpOf) }
 }
 
 const jumpOf = (hop: ParsedHop): HopForm => {
@@ -93,14 +92,14 @@ const jumpOf = (hop: ParsedHop): HopForm => {
 
 const addressOf = (
   { host, user, port }: ParsedHop,
-  before: HopForm,
+  previous: HopForm,
 ): Pick<HopForm, 'host' | 'user' | 'port'> => ({
   host,
-  user: user ?? before.user,
-  port: port === null ? before.port : String(port),
+  user: user ?? previous.user,
+  port: port === null ? previous.port : String(port),
 })
 
-/** Logs in with this key at one machine on the way (0 the target, 1… the jump hosts); null where the form does not name it. */
+/** Switches a hop to key authentication. Hop 0 is the target; jump hosts start at 1. Null if there is no such hop. */
 export function withKey(
   form: ConnectionForm,
   hop: number,
@@ -109,27 +108,30 @@ export function withKey(
   const set = (each: HopForm): HopForm => ({ ...each, auth: 'key', keyPath, secret: '' })
   if (form.kind !== 'ssh' || hop > form.jump.length) return null
   if (hop === 0) return { form: { ...form, target: set(form.target) }, field: 'target.keyPath' }
-  const jump = form.jump.map((each, at) => (at === hop - 1 ? set(each) : each))
+  const jump = form.jump.map((each, index) => (index === hop - 1 ? set(each) : each))
   return { form: { ...form, jump }, field: `jump.${hop - 1}.keyPath` }
 }
 
-/** The same for an engine on TCP: `10.0.0.1:2376`, or `tcp://…` as in DOCKER_HOST. */
-export function spreadTls({ tlsHost, tlsPort }: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
-  const read = parseTarget(tlsHost.trim().replace(/^(?:tcp|https):\/\//i, ''))
-  if (typeof read === 'string' || read.user !== null) return { tlsHost, tlsPort }
-  return { tlsHost: read.host, tlsPort: read.port === null ? tlsPort : String(read.port) }
+/** Splits `10.0.0.1:2376`, or a DOCKER_HOST value such as `tcp://…`, into host and port. */
+export function expandTlsAddress({
+  tlsHost,
+  tlsPort,
+}: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
+  const parsed = parseTarget(tlsHost.trim().replace(/^(?:tcp|https):\/\//i, ''))
+  if (typeof parsed === 'string' || parsed.user !== null) return { tlsHost, tlsPort }
+  return { tlsHost: parsed.host, tlsPort: parsed.port === null ? tlsPort : String(parsed.port) }
 }
 
-/** The form as it reads once the user has left its fields. */
-export function spreadForm(form: ConnectionForm): ConnectionForm {
-  if (form.kind === 'tls') return { ...form, ...spreadTls(form) }
+/** Expands all address fields, as if the user had tabbed through them. */
+export function expandForm(form: ConnectionForm): ConnectionForm {
+  if (form.kind === 'tls') return { ...form, ...expandTlsAddress(form) }
   if (form.kind !== 'ssh') return form
-  const target = spreadHop(form.target)
-  const jump = form.jump.map(spreadHop).flatMap((each) => [...each.jump, each.hop])
+  const target = expandHop(form.target)
+  const jump = form.jump.map(expandHop).flatMap((each) => [...each.jump, each.hop])
   return { ...form, target: target.hop, jump: [...jump, ...target.jump] }
 }
 
-/** A saved connection or a found place in the form, to be changed. Secrets never come back: their fields are empty. */
+/** Secret fields start empty, because saved secrets are never sent to the renderer. */
 export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>): ConnectionForm {
   const base: ConnectionForm = { ...emptyForm(), name: saved.name, readOnly: saved.readOnly }
   const { endpoint } = saved
@@ -161,19 +163,19 @@ export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>
 }
 
 /**
- * The connection that the form describes, or the errors by field. `kept` is the endpoint being changed: pinned host keys
- * of hops that stay the same machine are carried over.
+ * Returns the connection draft or the field errors. When editing, pinned host keys are copied from `existing`
+ * for hops whose host and port are unchanged.
  */
 export function readForm(
-  typed: ConnectionForm,
-  kept?: Endpoint,
+  input: ConnectionForm,
+  existing?: Endpoint,
 ): { readonly draft: ConnectionDraft } | { readonly errors: FieldErrors } {
-  const form = spreadForm(typed)
+  const form = expandForm(input)
   const name = form.name.trim() === '' ? suggestedName(form) : form.name
   const parsed = connectionDraft.safeParse({
     name,
     readOnly: form.readOnly,
-    endpoint: endpointOf(form, kept),
+    endpoint: endpointOf(form, existing),
   })
   if (parsed.success) return { draft: parsed.data }
   const errors: Record<string, string> = {}
@@ -182,7 +184,7 @@ export function readForm(
   return { errors }
 }
 
-/** Where an error that main names (`endpoint.jump.0.host`) stands in the form. */
+/** Maps an error path such as `endpoint.jump.0.host` to a form field. */
 export function fieldOf(kind: ConnectionForm['kind'], path: readonly string[]): string {
   const [root, ...rest] = path
   if (root !== 'endpoint') return root ?? 'name'
@@ -193,10 +195,10 @@ export function fieldOf(kind: ConnectionForm['kind'], path: readonly string[]): 
   return `target.${hopField(rest)}`
 }
 
-/** The name used where none is typed: the host, or what it is. */
+/** The default name if the user enters none. */
 export function suggestedName(form: ConnectionForm): string {
   if (form.kind === 'ssh') return form.target.host.trim()
-  return form.kind === 'tls' ? form.tlsHost.trim() : 'This machine'
+  return form.kind === 'tls' ? form.tlsHost.trim() : 'This computer'
 }
 
 const tlsFields: Readonly<Record<string, string>> = {
@@ -212,18 +214,18 @@ function hopField(path: readonly string[]): string {
   return path[1] === 'path' ? 'keyPath' : 'secret'
 }
 
-function endpointOf(form: ConnectionForm, kept?: Endpoint): unknown {
+function endpointOf(form: ConnectionForm, existing?: Endpoint): unknown {
   const sudo = form.sudoPassword === '' ? {} : { sudoPassword: form.sudoPassword }
   if (form.kind === 'local') return { kind: 'local', socket: form.localSocket, ...sudo }
   if (form.kind === 'tls') {
     const { tlsHost: host, tlsPort, ca, cert, certKey: key } = form
     return { kind: 'tls', host, port: portOf(tlsPort), ca, cert, key }
   }
-  const before = kept?.kind === 'ssh' ? kept : null
+  const previous = existing?.kind === 'ssh' ? existing : null
   return {
     kind: 'ssh',
-    ...hopOf(form.target, before === null ? [] : [before]),
-    jump: form.jump.map((hop) => hopOf(hop, before?.jump ?? [])),
+    ...hopOf(form.target, previous === null ? [] : [previous]),
+    jump: form.jump.map((hop) => hopOf(hop, previous?.jump ?? [])),
     socket: form.remoteSocket,
     ...sudo,
   }
@@ -235,9 +237,9 @@ interface PinnedHop {
   readonly hostKey?: string | null | undefined
 }
 
-function hopOf(hop: HopForm, before: readonly PinnedHop[]): Readonly<Record<string, unknown>> {
+function hopOf(hop: HopForm, previous: readonly PinnedHop[]): Readonly<Record<string, unknown>> {
   const port = portOf(hop.port)
-  const pinned = before.find((each) => each.host === hop.host.trim() && each.port === port)?.hostKey
+  const pinned = previous.find((each) => each.host === hop.host.trim() && each.port === port)?.hostKey
   return {
     host: hop.host,
     port,
@@ -262,7 +264,7 @@ function authOf(hop: HopForm): unknown {
   return assertNever(hop.auth)
 }
 
-/** Digits only: `22x`, `1e3` and the empty field are no port. */
+/** Accepts only digits, so `22x`, `1e3` and an empty field give NaN. */
 const portOf = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
 
 function hopForm(hop: {

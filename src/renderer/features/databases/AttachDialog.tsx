@@ -1,4 +1,4 @@
-// Attaches a database to an app, or changes the variables by which it is attached.
+// Attaches a database to an app, or changes its connection variables.
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
@@ -28,11 +28,11 @@ function AttachDialog({
   return (
     <DatabaseForm
       connectionId={connectionId}
-      wish={{ kind: 'database.attach', service: service.name, app, ...form.values }}
+      action={{ kind: 'database.attach', service: service.name, app, ...form.values }}
       confirm={`Attach ${service.name}`}
       control={control}
     >
-      {(errors) => <AccessFields value={form.values} onChange={form.set} errors={errors} isFirst />}
+      {(errors) => <AccessFields value={form.values} onChange={form.set} errors={errors} hasInitialFocus />}
     </DatabaseForm>
   )
 }

@@ -1,10 +1,11 @@
-// The last backup of a database, and the rule that is proposed while none backs it up.
+// Shows a database's last backup, and suggests a backup rule if it has none.
 import { Anchor, Button } from '@mantine/core'
 import { useCallback } from 'react'
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
@@ -13,47 +14,50 @@ import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { FirstWhen } from '../automation/useWhen.ts'
-import { formatSchedule } from '../automation/whenWords.ts'
+import { InitialTrigger } from '../automation/useTrigger.ts'
+import { formatSchedule } from '../automation/ruleLabels.ts'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
-import { stateWords } from '../backups/backupWords.ts'
+import { getDataStatus } from '../backups/backupLabels.ts'
 import { useBackups } from '../backups/useBackups.ts'
 import classes from './Databases.module.css'
 
 export interface DatabaseBackups {
-  /** Null: it has none. Undefined: not read yet. */
-  readonly data: BackedData | null | undefined
-  /** The one that backs it up; null: none does, though it is not excluded. Undefined: not read yet, or excluded. */
+  /** Null if the database is not listed. Undefined while loading. */
+  readonly data: DataWithBackups | null | undefined
+  /** The rule that backs it up, or null if there is none. Undefined while loading or if the database is excluded. */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
 }
 
-const backsUp = ({ on, actions }: AutomationRule, name: string): boolean =>
+type DatabaseService = Pick<Service, 'name' | 'stack'>
+
+const backsUp = ({ on, actions }: AutomationRule, { name, stack }: DatabaseService): boolean =>
   on &&
   actions.some(
     (action) =>
       action.kind === 'backup.create' &&
-      (action.sources.length === 0 ||
-        action.sources.some((each) => each.kind === 'database' && each.service === name)),
+      (action.sources.length === 0
+        ? action.stack === undefined || action.stack === stack
+        : action.sources.some((each) => each.kind === 'database' && each.service === name)),
   )
 
-export function useDatabaseBackups(): (name: string) => DatabaseBackups {
+export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBackups {
   const client = useClient()
   const connectionId = useConnectionId()
   const { reading, error } = useBackups(connectionId)
   const { value } = useLatest(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
-  return (name) => {
+  return (service) => {
     const data = reading?.data.find(
-      (each) => each.kind !== 'volume' && each.name === name && each.cluster === null,
+      (each) => each.kind !== 'volume' && each.name === service.name && each.cluster === null,
     )
     const isKnown = value !== null && data?.excluded !== true
     return {
       data: data ?? (reading?.ended === true ? null : undefined),
-      rule: isKnown ? (value.rules.find((rule) => backsUp(rule, name)) ?? null) : undefined,
+      rule: isKnown ? (value.rules.find((rule) => backsUp(rule, service)) ?? null) : undefined,
       error,
     }
   }
@@ -61,9 +65,10 @@ export function useDatabaseBackups(): (name: string) => DatabaseBackups {
 
 export function LastBackup({ backups: { data, rule, error } }: { readonly backups: DatabaseBackups }) {
   const connectionId = useConnectionId()
-  if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Reading'}</span>
+  if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Loading'}</span>
   const [newest] = data?.copies ?? []
-  const state = data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : stateWords(data)
+  const state =
+    data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : getDataStatus(data)
   return (
     <div className={classes.line}>
       {newest === undefined ? (
@@ -73,7 +78,7 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
           <RelativeTime at={newest.createdAt} suffix="ago" />, in {newest.destination}
         </Anchor>
       )}
-      {state !== null && <StatusWord status={state.status}>{state.word}</StatusWord>}
+      {state !== null && <StatusLabel status={state.status}>{state.word}</StatusLabel>}
       {rule && (
         <Anchor component={Link} to={address.automation(connectionId)} size="sm">
           {rule.when.kind === 'schedule' ? `Runs ${formatSchedule(rule.when)}` : rule.name}
@@ -83,15 +88,15 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
   )
 }
 
-export function BackupProposal({ name }: { readonly name: string }) {
+export function BackupSuggestion({ name }: { readonly name: string }) {
   const blocked = useBlocked('cluster')
   const connectionId = useConnectionId()
-  const wanted = { kind: 'sources', sources: [{ kind: 'database', service: name }] } as const
-  const propose = (): void =>
+  const selection = { kind: 'sources', sources: [{ kind: 'database', service: name }] } as const
+  const openScheduleDialog = (): void =>
     openDialog(`Back up ${name}`, (control) => (
-      <FirstWhen value="schedule">
-        <BackUpDialog connectionId={connectionId} wanted={wanted} control={control} />
-      </FirstWhen>
+      <InitialTrigger value="schedule">
+        <BackUpDialog connectionId={connectionId} selection={selection} control={control} />
+      </InitialTrigger>
     ))
   return (
     <AttentionNotice
@@ -99,7 +104,7 @@ export function BackupProposal({ name }: { readonly name: string }) {
       title={`No rule backs up ${name}.`}
       actions={
         <DisabledReason reason={blocked}>
-          <Button size="xs" variant="default" onClick={propose}>
+          <Button size="xs" variant="default" onClick={openScheduleDialog}>
             Back up daily…
           </Button>
         </DisabledReason>

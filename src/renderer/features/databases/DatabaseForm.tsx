@@ -1,4 +1,4 @@
-// The form of a database's action: the preview follows what is typed, and what is refused stands at its field.
+// Form for a database action, with a live preview and field errors.
 import { Select, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -10,20 +10,27 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
 
-/** True: marked only, since the notice beneath says why. */
-type FieldMarks = Readonly<Record<string, string | true>>
+/** `true` highlights the field without a message, because the notice below the form explains the error. */
+type FieldErrorStates = Readonly<Record<string, string | true>>
 
 interface DatabaseFormProps {
   readonly connectionId: string
-  readonly wish: ActionInput
+  readonly action: ActionInput
   readonly errors?: FieldErrors
   readonly confirm: string
   readonly control: DialogControl
-  readonly children: (errors: FieldMarks) => ReactNode
+  readonly children: (errors: FieldErrorStates) => ReactNode
 }
 
-export function DatabaseForm({ connectionId, wish, errors, confirm, control, children }: DatabaseFormProps) {
-  const result = validateAction(wish, errors)
+export function DatabaseForm({
+  connectionId,
+  action,
+  errors,
+  confirm,
+  control,
+  children,
+}: DatabaseFormProps) {
+  const result = validateAction(action, errors)
   return (
     <DraftActionForm
       connectionId={connectionId}
@@ -44,26 +51,25 @@ export type Access = Pick<DatabaseRecord, 'prefix' | 'passwordAs'>
 
 interface AccessFieldsProps {
   readonly value: Access
-  readonly onChange: (part: Partial<Access>) => void
-  readonly errors: FieldMarks
-  readonly isFirst?: boolean
+  readonly onChange: (changes: Partial<Access>) => void
+  readonly errors: FieldErrorStates
+  readonly hasInitialFocus?: boolean
 }
 
-/** How the app is told of its database. */
-export const AccessFields = ({ value, onChange, errors, isFirst = false }: AccessFieldsProps) => (
+export const AccessFields = ({ value, onChange, errors, hasInitialFocus = false }: AccessFieldsProps) => (
   <div className={classes.pair}>
     <TextInput
-      label="Prefix of the variables"
+      label="Variable prefix"
       value={value.prefix}
       onChange={(event) => onChange({ prefix: event.currentTarget.value })}
       error={errors['prefix']}
-      data-autofocus={isFirst || undefined}
+      data-autofocus={hasInitialFocus || undefined}
       {...plainText}
     />
     <Select
-      label="The app gets the password"
+      label="Provide the password"
       data={[
-        { value: 'variable', label: 'In its variables' },
+        { value: 'variable', label: 'As an environment variable' },
         { value: 'file', label: 'As a file in /run/secrets' },
       ]}
       value={value.passwordAs}

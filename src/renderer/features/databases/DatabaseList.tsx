@@ -1,13 +1,13 @@
-// Each database with its state, version, node, connection and backups, and what can be done with it.
+// Lists databases with their status, version, node, connection, backups and actions.
 import { ActionIcon, Anchor, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import { isApp } from '../../../shared/apps/appRecord.ts'
-import { engines, majorInWords, versionOf } from '../../../shared/databases/databaseEngines.ts'
+import { engines, formatMajorVersion, versionOf } from '../../../shared/databases/databaseEngines.ts'
 import {
-  connectionOf,
-  nodeOf,
-  reaches,
+  connectionVariables,
+  findPinnedNode,
+  sharesNetwork,
   variableNames,
   type AppDatabase,
 } from '../../../shared/databases/databaseRecord.ts'
@@ -19,18 +19,18 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
-import { useStacksBlock } from '../people/useOwnStacks.ts'
-import { imageChangeOf } from '../services/serviceWords.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
+import { toImageAction } from '../services/serviceHelpers.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 import { openAttach } from './AttachDialog.tsx'
-import { BackupProposal, LastBackup, useDatabaseBackups, type DatabaseBackups } from './DatabaseBackups.tsx'
+import { BackupSuggestion, LastBackup, useDatabaseBackups, type DatabaseBackups } from './DatabaseBackups.tsx'
 import classes from './Databases.module.css'
-import { openRaise } from './RaiseDialog.tsx'
+import { openUpgrade } from './UpgradeDialog.tsx'
 import { openRemoveDatabase } from './RemoveDatabaseDialog.tsx'
 import { useVariables } from './useVariables.ts'
 
@@ -38,7 +38,7 @@ interface ListProps {
   readonly databases: readonly AppDatabase[]
 }
 
-/** Tokens for some stacks may not read backups. */
+/** Stack-scoped tokens cannot read backups. */
 export const DatabaseList = ({ databases }: ListProps) =>
   useStacksBlock() === null ? (
     <WithBackups databases={databases} />
@@ -49,17 +49,16 @@ export const DatabaseList = ({ databases }: ListProps) =>
 function WithBackups({ databases }: ListProps) {
   const backupsOf = useDatabaseBackups()
   return databases.map((database) => (
-    <Database key={database.service.id} database={database} backups={backupsOf(database.service.name)} />
+    <Database key={database.service.id} database={database} backups={backupsOf(database.service)} />
   ))
 }
 
-/** What is being done with it; undefined where nothing is. */
-function useUnderWay(name: string) {
+function useRunningOperation(name: string) {
   const connectionId = useConnectionId()
   return useOperations().find(
-    ({ state, action, target, connectionId: on }) =>
+    ({ state, action, target, connectionId: operationConnectionId }) =>
       state === 'running' &&
-      on === connectionId &&
+      operationConnectionId === connectionId &&
       action.kind.startsWith('database.') &&
       target.name === name,
   )
@@ -74,17 +73,18 @@ function Database({ database, backups }: DatabaseProps) {
   const { service, engine, others } = database
   const { name } = service
   const { connection, nodes, services } = useCluster()
-  const act = useAct()
-  const underWay = useUnderWay(name)
-  const blocked = useBlocked('cluster') ?? (underWay === undefined ? null : `${underWay.title} is under way`)
+  const act = useActionDialog()
+  const operation = useRunningOperation(name)
+  const blocked =
+    useBlocked('cluster') ?? (operation === undefined ? null : `${operation.title} is in progress`)
   const app = services.find((each) => each.name === database.app && isApp(each.labels))
-  const isAttached = app !== undefined && reaches(app, service)
-  const node = nodeOf(service, nodes)
+  const isAttached = app !== undefined && sharesNetwork(app, service)
+  const node = findPinnedNode(service, nodes)
   const { status, word } = serviceStatus(service)
-  const small = (words: string, label: string, onClick: () => void) => (
+  const renderButton = (text: string, label: string, onClick: () => void) => (
     <DisabledReason reason={blocked}>
       <Button size="xs" variant="subtle" aria-label={label} onClick={onClick}>
-        {words}
+        {text}
       </Button>
     </DisabledReason>
   )
@@ -99,22 +99,22 @@ function Database({ database, backups }: DatabaseProps) {
         <span title={service.image}>
           {engines[engine].title} {versionOf(engine, service.image)}
         </span>
-        <StatusWord status={status}>{word}</StatusWord>
+        <StatusLabel status={status}>{word}</StatusLabel>
         <div className={classes.buttons}>
-          <DisabledReason reason={blocked ?? (service.running === 0 ? 'It is not running' : null)}>
-            <Button size="xs" variant="default" onClick={() => openRaise(connection.id, database)}>
-              Raise version…
+          <DisabledReason reason={blocked ?? (service.running === 0 ? 'The database is not running' : null)}>
+            <Button size="xs" variant="default" onClick={() => openUpgrade(connection.id, database)}>
+              Upgrade…
             </Button>
           </DisabledReason>
           <DatabaseMenu database={database} isAttached={isAttached} blocked={blocked} />
         </div>
       </div>
-      {underWay !== undefined && (
-        <StatusWord status="busy">
-          {underWay.title}: {underWay.detail}
-        </StatusWord>
+      {operation !== undefined && (
+        <StatusLabel status="busy">
+          {operation.title}: {operation.detail}
+        </StatusLabel>
       )}
-      {underWay === undefined && service.reason !== null && (
+      {operation === undefined && service.reason !== null && (
         <p className={classes.faint}>{service.reason.plain}</p>
       )}
       <FactList
@@ -128,11 +128,13 @@ function Database({ database, backups }: DatabaseProps) {
             value: isAttached ? (
               <Connection database={database} app={app} />
             ) : app === undefined ? (
-              `${database.app} is gone. Attach it on the page of another app, or remove it.`
+              `${database.app} no longer exists. Attach this database from another app's page, or remove it.`
             ) : (
               <div className={classes.line}>
                 Not attached
-                {small('Attach…', `Attach ${name}`, () => openAttach(connection.id, database, app.name))}
+                {renderButton('Attach…', `Attach ${name}`, () =>
+                  openAttach(connection.id, database, app.name),
+                )}
               </div>
             ),
           },
@@ -150,13 +152,13 @@ function Database({ database, backups }: DatabaseProps) {
             value: (
               <div className={classes.line}>
                 <span>
-                  {majorInWords(engine, image)}, last used <RelativeTime at={until} suffix="ago" />
+                  {formatMajorVersion(engine, image)}, last used <RelativeTime at={until} suffix="ago" />
                 </span>
                 <span>
-                  {small('Switch…', `Switch to ${volume}`, () =>
+                  {renderButton('Switch…', `Switch to ${volume}`, () =>
                     act({ kind: 'database.switch', service: name, volume }),
                   )}
-                  {small('Remove…', `Remove ${volume}`, () =>
+                  {renderButton('Remove…', `Remove ${volume}`, () =>
                     act({ kind: 'database.prune', service: name, volume }),
                   )}
                 </span>
@@ -165,12 +167,12 @@ function Database({ database, backups }: DatabaseProps) {
           })),
         ]}
       />
-      {backups?.rule === null && service.running > 0 && <BackupProposal name={name} />}
+      {backups?.rule === null && service.running > 0 && <BackupSuggestion name={name} />}
     </article>
   )
 }
 
-/** Its password is copied, never shown. */
+/** The password can be copied, but is never displayed. */
 function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
   const connectionId = useConnectionId()
   const blocked = useBlocked('cluster')
@@ -181,7 +183,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
   if (env !== null && url?.includes(`@${name}:`) !== true)
     return (
       <div className={classes.line}>
-        <StatusWord status="warn">{key} does not lead to it</StatusWord>
+        <StatusLabel status="warn">{key} does not point to this database</StatusLabel>
         <DisabledReason reason={blocked}>
           <Button size="xs" variant="subtle" onClick={() => openAttach(connectionId, database, app.name)}>
             Attach again…
@@ -192,7 +194,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
   return (
     <div className={classes.line}>
       <span className={typography.mono}>
-        {connectionOf(name, database, '***')[key]?.replace('***', '••••••')}
+        {connectionVariables(name, database, '***')[key]?.replace('***', '••••••')}
       </span>
       {url !== undefined && <CopyButton text={url} label={`Copy ${key}`} />}
     </div>
@@ -209,7 +211,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
   const { service } = database
   const { name } = service
   const connectionId = useConnectionId()
-  const act = useAct()
+  const act = useActionDialog()
   const backUp = useBackUp()
   const openTerminal = useOpenTerminal()
   const task = useTasksOfService(service.id).find(({ phase }) => phase === 'running')
@@ -238,7 +240,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
         >
           Back up…
         </Menu.Item>
-        <Menu.Item disabled={disabled} onClick={() => act(imageChangeOf(service))}>
+        <Menu.Item disabled={disabled} onClick={() => act(toImageAction(service))}>
           Update within this version…
         </Menu.Item>
         {isAttached && (

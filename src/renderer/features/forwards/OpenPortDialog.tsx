@@ -1,4 +1,4 @@
-// Opens a port of a service's task on this machine, and leads there.
+// Forwards a task's port to this computer and offers to open it in the browser.
 import { Autocomplete, Button, Select, TextInput } from '@mantine/core'
 import { IconExternalLink } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -7,35 +7,35 @@ import type { PortForward } from '../../../shared/model/portForward.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useShownHost } from '../../api/shownHost.ts'
+import { useActiveHost } from '../../api/activeHost.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { atFields } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { useShow } from '../alwaysOn/useShow.ts'
+import { useSwitchHost } from '../alwaysOn/useSwitchHost.ts'
 import { localAddress } from './localAddress.ts'
 import classes from './Forwards.module.css'
 
-interface Wish {
+interface OpenPortOptions {
   readonly connectionId: string
   readonly service: Pick<Service, 'name' | 'ports'>
-  /** Those that run. */
+  /** Running tasks only. */
   readonly tasks: readonly Task[]
   /** The container port to preselect. */
   readonly target?: number
 }
 
-export function openPortDialog(wish: Wish): void {
-  openDialog(`Open a port of ${wish.service.name}`, ({ close }) => (
-    <OnThisComputer {...wish} onClose={close} />
+export function openPortDialog(options: OpenPortOptions): void {
+  openDialog(`Open a port of ${options.service.name}`, ({ close }) => (
+    <OnThisComputer {...options} onClose={close} />
   ))
 }
 
-/** A port on 127.0.0.1 of the always-on host is of no use to a browser here. */
-function OnThisComputer(props: Wish & { readonly onClose: () => void }) {
-  const host = useShownHost()
-  const show = useShow()
+/** A browser on this computer cannot reach a port on the always-on host's 127.0.0.1. */
+function OnThisComputer(props: OpenPortOptions & { readonly onClose: () => void }) {
+  const host = useActiveHost()
+  const show = useSwitchHost()
   if (host === null) return <OpenPort {...props} />
   return (
     <ConfirmForm
@@ -47,7 +47,7 @@ function OnThisComputer(props: Wish & { readonly onClose: () => void }) {
   )
 }
 
-const notPort = 'Enter a number from 1 to 65535.'
+const invalidPortMessage = 'Enter a number from 1 to 65535.'
 const isPortNumber = (text: string): boolean =>
   /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535
 
@@ -57,7 +57,7 @@ function OpenPort({
   tasks,
   target,
   onClose,
-}: Wish & { readonly onClose: () => void }) {
+}: OpenPortOptions & { readonly onClose: () => void }) {
   const client = useClient()
   const form = useFormState({
     initial: { task: tasks[0]?.id ?? '', port: target === undefined ? null : String(target), localPort: '' },
@@ -78,10 +78,10 @@ function OpenPort({
     const chosen = localPort === '' ? {} : { localPort: Number(localPort) }
     setOpened(await client.forwards.open({ connectionId, task, port: Number(port), ...chosen }))
   }
-  if (opened !== null) return <Opened forward={opened} onClose={onClose} />
+  if (opened !== null) return <ForwardResult forward={opened} onClose={onClose} />
   return (
     <ConfirmForm
-      intro="Its port opens on 127.0.0.1 of the machine that Swarmdeck runs on, through the link to its node."
+      intro="Forwards a container port to 127.0.0.1 on the computer that runs Swarmdeck, through the connection to the task’s node."
       confirm="Open port"
       hasField
       waiting={!isPortNumber(port) || !isLocalPort || task === ''}
@@ -101,25 +101,31 @@ function OpenPort({
         data={ports}
         {...form.field('port')}
         value={port}
-        error={port !== '' && !isPortNumber(port) ? notPort : null}
+        error={port !== '' && !isPortNumber(port) ? invalidPortMessage : null}
         openOnFocus={false}
         filter={({ options }) => options}
       />
       <TextInput
-        label="Port on this machine"
+        label="Port on this computer"
         placeholder={
           isPortNumber(port) && Number(port) >= 1024 ? `${port}, or another if it is in use` : 'Any free port'
         }
         inputMode="numeric"
         value={localPort}
         onChange={(event) => form.set({ localPort: event.currentTarget.value.trim() })}
-        error={isLocalPort ? form.errors['localPort'] : notPort}
+        error={isLocalPort ? form.errors['localPort'] : invalidPortMessage}
       />
     </ConfirmForm>
   )
 }
 
-function Opened({ forward, onClose }: { readonly forward: PortForward; readonly onClose: () => void }) {
+function ForwardResult({
+  forward,
+  onClose,
+}: {
+  readonly forward: PortForward
+  readonly onClose: () => void
+}) {
   const address = localAddress(forward)
   return (
     <div className={classes.opened}>

@@ -1,4 +1,4 @@
-// A line above the page that says what holds for all of it.
+// A status message above the page.
 import type { ReactNode } from 'react'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
@@ -7,20 +7,20 @@ import classes from './Banner.module.css'
 export interface BannerProps {
   readonly status: Status
   readonly children: ReactNode
-  /** The cause, one line. */
-  readonly why?: string
+  /** The cause, shown on a single line. */
+  readonly detail?: string
   readonly actions?: ReactNode
 }
 
-export function Banner({ status, children, why, actions }: BannerProps) {
+export function Banner({ status, children, detail, actions }: BannerProps) {
   return (
     <div className={classes.banner} data-status={status} role="status">
       <StatusGlyph status={status} size={15} />
-      <div className={classes.words}>
+      <div className={classes.text}>
         {children}
-        {why !== undefined && (
-          <span className={classes.why} title={why}>
-            {why}
+        {detail !== undefined && (
+          <span className={classes.detail} title={detail}>
+            {detail}
           </span>
         )}
       </div>

@@ -1,33 +1,37 @@
-// What stands in the place of a page while a cluster cannot be read.
 import { cleanup, screen } from '@testing-library/react'
 import { Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
-import { clientOver } from '../../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
-import { emptyPicture } from '../../api/applyChanges.ts'
+import { emptySnapshot } from '../../api/applyChanges.ts'
 import { ClusterContext } from '../../api/cluster.ts'
-import type { ClusterPicture, ClusterStore } from '../../api/clusterStore.ts'
+import type { ClusterSnapshot, ClusterStore } from '../../api/clusterStore.ts'
 import { address } from '../../api/addresses.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
-import { renderPage } from '../../../testing/renderer/testRender.tsx'
+import type { TransportStatus } from '../../api/transportStatus.ts'
+import { renderPage } from '../../../testing/renderer/renderPage.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { ClusterPages } from './ClusterPages.tsx'
 
 const never = new Promise<never>(() => {})
-const silent = clientOver(contract, {
+const pendingClient = buildTypedClient(contract, {
   call: () => never,
   listen: () => ({ [Symbol.asyncIterator]: () => ({ next: () => never }) }),
 })
 
-function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['nodes'] = [], at = '/'): void {
-  const picture: ClusterPicture = {
-    ...emptyPicture.shown,
+function show(
+  problem: ErrorCode | null,
+  synced = true,
+  nodes: ClusterSnapshot['nodes'] = [],
+  path = '/',
+): void {
+  const state: ClusterSnapshot = {
+    ...emptySnapshot.shown,
     connection: connection(),
     link: {
       state: 'connected',
@@ -41,17 +45,17 @@ function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['n
     synced,
     live: false,
     asOf: '2026-01-31T10:00:00.000Z',
-    problem: problem === null ? null : new AppError(problem, 'The engine did not answer.').toData(),
+    problem: problem === null ? null : new AppError(problem, 'Docker did not respond.').toData(),
   }
-  const idle = (): void => {}
+  const noop = (): void => {}
   const store: ClusterStore = {
-    ...liveValue(picture),
-    acquire: () => idle,
-    setConnection: idle,
-    restart: idle,
-    close: idle,
+    ...liveValue(state),
+    acquire: () => noop,
+    setConnection: noop,
+    restart: noop,
+    close: noop,
   }
-  const api = createLiveApi(silent, liveValue<WireStatus>({ state: 'open' }), idle)
+  const api = createLiveApi(pendingClient, liveValue<TransportStatus>({ state: 'open' }), noop)
   renderPage(
     <ApiProvider api={api}>
       <ConnectionDialogs>
@@ -64,35 +68,35 @@ function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['n
         </ClusterContext>
       </ConnectionDialogs>
     </ApiProvider>,
-    at,
+    path,
   )
 }
 
-it('a trouble that may pass leaves the page in sight, with what it is and as of when', () => {
+it('keeps the page visible during a temporary error and shows the error', () => {
   show('timeout')
   expect(screen.getByText('the page')).toBeInTheDocument()
-  expect(screen.getByText('The cluster cannot be read now; it is tried again by itself.')).toBeInTheDocument()
-  expect(screen.getByText('The engine did not answer.')).toBeInTheDocument()
+  expect(screen.getByText('Cannot read the cluster. Retrying automatically.')).toBeInTheDocument()
+  expect(screen.getByText('Docker did not respond.')).toBeInTheDocument()
 })
 
-it('what the swarm says of itself takes the place of the page', () => {
+it('replaces the page for a swarm state error', () => {
   show('swarm.none')
   expect(screen.queryByText('the page')).toBeNull()
-  expect(screen.getByRole('heading', { name: 'This engine is in no swarm' })).toBeInTheDocument()
+  expect(screen.getByRole('heading', { name: 'This server is not in a swarm' })).toBeInTheDocument()
 })
 
-it('so does any trouble before the first picture', () => {
+it('replaces the page for any error before the first snapshot', () => {
   show('timeout', false)
   expect(screen.queryByText('the page')).toBeNull()
-  expect(screen.getByText('The engine did not answer.')).toBeInTheDocument()
+  expect(screen.getByText('Docker did not respond.')).toBeInTheDocument()
 })
 
-it('a list that needs no tasks is shown while these are read, and other pages say what is read', () => {
+it('shows only the lists that need no tasks while tasks are loading', () => {
   show(null, false, [sampleNode()], address.services(connection().id))
   expect(screen.getByText('the page')).toBeInTheDocument()
-  expect(screen.getByText('Reading the tasks. Health and nodes follow.')).toBeInTheDocument()
+  expect(screen.getByText('Loading tasks. Health and nodes will appear shortly.')).toBeInTheDocument()
   cleanup()
   show(null, false, [sampleNode()], address.overview(connection().id))
   expect(screen.queryByText('the page')).toBeNull()
-  expect(screen.getByText('Reading the tasks. Health and nodes follow.')).toBeInTheDocument()
+  expect(screen.getByText('Loading tasks. Health and nodes will appear shortly.')).toBeInTheDocument()
 })

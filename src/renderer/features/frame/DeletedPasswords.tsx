@@ -1,4 +1,4 @@
-// Says whose saved passwords were deleted at this start, because no keyring protected them.
+// Lists the saved passwords that were deleted at startup because no keyring protected them.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -6,17 +6,17 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
-/** The program names them until it ends; whoever has read it need not see it on every page. */
-const readMark = 'swarmdeck.deletedPasswords'
+/** The backend reports them until it exits, so the dismissal is remembered for the session. */
+const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
 
 export function DeletedPasswords() {
   const { data } = useQuery(appInfoQuery(useClient()))
-  const [read, setRead] = useState(() => sessionStorage.getItem(readMark) !== null)
+  const [isDismissed, setDismissed] = useState(() => sessionStorage.getItem(DISMISSED_KEY) !== null)
   const deleted = data?.secrets.deleted ?? []
-  if (read || deleted.length === 0) return null
+  if (isDismissed || deleted.length === 0) return null
   const dismiss = () => {
-    sessionStorage.setItem(readMark, 'read')
-    setRead(true)
+    sessionStorage.setItem(DISMISSED_KEY, 'read')
+    setDismissed(true)
   }
   return (
     <Banner

@@ -1,22 +1,22 @@
-// Two capitals for each of several clusters, so that no two badges beside each other read the same. Pure.
+// Picks two initials for each cluster badge, avoiding duplicates if possible.
 import { clusterInitials } from '../../ui/format.ts'
 
-/** By name. The first of two alike keeps the usual ones. */
+/** Keyed by name. In a conflict, the first cluster keeps the default initials. */
 export function distinctInitials(names: readonly string[]): ReadonlyMap<string, string> {
   const taken = new Set<string>()
   return new Map(
     names.map((name) => {
-      const usual = clusterInitials(name)
+      const preferred = clusterInitials(name)
       const letters =
         name
           .slice(1)
           .toUpperCase()
           .match(/[\p{L}\p{N}]/gu) ?? []
-      const found = [usual, ...letters.map((letter) => usual.slice(0, 1) + letter)].find(
+      const found = [preferred, ...letters.map((letter) => preferred.slice(0, 1) + letter)].find(
         (each) => !taken.has(each),
       )
-      taken.add(found ?? usual)
-      return [name, found ?? usual]
+      taken.add(found ?? preferred)
+      return [name, found ?? preferred]
     }),
   )
 }

@@ -1,7 +1,6 @@
-// Which image is pulled, and by which nodes.
 import { Checkbox, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
@@ -10,8 +9,8 @@ import classes from './FreeSpace.module.css'
 
 export interface PullDialogProps {
   readonly connectionId: string
-  /** All that may be chosen; those that answered are ticked. */
-  readonly nodes: readonly NodeReading[]
+  /** Nodes that responded are selected by default. */
+  readonly nodes: readonly NodeReadStatus[]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -42,7 +41,7 @@ export function PullDialog({ nodes, ...common }: PullDialogProps) {
         {...plainText}
         data-autofocus
       />
-      <Checkbox.Group label="On" {...form.field('chosen')}>
+      <Checkbox.Group label="Nodes" {...form.field('chosen')}>
         <div className={classes.choices}>
           {nodes.map(({ nodeId, hostname }) => (
             <Checkbox key={nodeId} value={nodeId} label={hostname} />

@@ -1,18 +1,17 @@
-// The page of images, and what is chosen to free space.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { Image, ImagesReading, NewerTag, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
+import type { Image, ImageInventory, NewerTag, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { ImagesPage } from './ImagesPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`
 
-const on = (node: string, part: Partial<NodeImage> = {}): NodeImage => ({
+const on = (node: string, overrides: Partial<NodeImage> = {}): NodeImage => ({
   nodeId: node,
   hostname: node,
   id: digest('a'),
@@ -24,16 +23,16 @@ const on = (node: string, part: Partial<NodeImage> = {}): NodeImage => ({
   endedContainers: [],
   lastUsedAt: '2025-12-20T10:00:00.000Z',
   pulled: true,
-  ...part,
+  ...overrides,
 })
-const image = (name: string, places: NodeImage[]): Image => ({
+const image = (name: string, copies: NodeImage[]): Image => ({
   id: name,
   name,
   tagged: true,
   otherNames: [],
   sizeBytes: 300 * 1024 ** 2,
   createdAt: at,
-  on: places,
+  on: copies,
 })
 const space = (node: string): NodeSpace => ({
   nodeId: node,
@@ -44,7 +43,7 @@ const space = (node: string): NodeSpace => ({
   networks: [],
   volumes: [{ name: 'spare', sizeBytes: null }],
 })
-const reading = (): ImagesReading => ({
+const reading = (): ImageInventory => ({
   nodes: [
     { nodeId: 'n1', hostname: 'n1', state: 'read', error: null },
     { nodeId: 'n2', hostname: 'n2', state: 'read', error: null },
@@ -65,19 +64,19 @@ const reading = (): ImagesReading => ({
   asOf: at,
   ended: true,
 })
-const newer = (part: Partial<NewerTag>): NewerTag => ({
+const newer = (overrides: Partial<NewerTag>): NewerTag => ({
   image: 'shop/web:1.1',
   tag: null,
   step: null,
   digest: null,
   lookedUpAt: at,
   error: null,
-  ...part,
+  ...overrides,
 })
 
-describe('the page of images', () => {
-  it('says what each is used by, where it is, and which newer version there is', async () => {
-    drawCluster(<ImagesPage />, {
+describe('the Images page', () => {
+  it('shows each image’s users, nodes and newer version', async () => {
+    renderCluster(<ImagesPage />, {
       answers: {
         'images.read': () => [reading()],
         'images.newer': () => [
@@ -85,7 +84,7 @@ describe('the page of images', () => {
             newer({ tag: '1.3', step: 'minor' }),
             newer({
               image: 'shop/web:1.0',
-              error: new AppError('registry.refused', 'It wants a login.').toData(),
+              error: new AppError('registry.refused', 'The registry requires credentials.').toData(),
             }),
           ],
         ],
@@ -96,8 +95,8 @@ describe('the page of images', () => {
     expect(await row('web:1.1')).toHaveTextContent(/In use.*shop_web/)
     expect(await row('web:1.2')).toHaveTextContent(/Kept.*Rollback of shop_web/)
     expect(await screen.findByText('1.3')).toBeVisible()
-    expect(screen.getByText(/needs a login/)).toBeVisible()
-    expect(screen.getByText(/1 of 3 nodes could not be asked; their images are not shown/)).toBeVisible()
+    expect(screen.getByText(/login required/)).toBeVisible()
+    expect(screen.getByText(/1 of 3 nodes could not be queried, so their images are not shown/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
 })
@@ -105,7 +104,7 @@ describe('the page of images', () => {
 describe('freeing space', () => {
   const open = async () => {
     const user = userEvent.setup()
-    const cluster = drawCluster(<ImagesPage />, {
+    const cluster = renderCluster(<ImagesPage />, {
       answers: {
         'images.read': () => [reading()],
         'images.newer': () => [[]],
@@ -125,11 +124,11 @@ describe('freeing space', () => {
     return { user, cluster, dialog }
   }
 
-  it('shows what goes and what stays, node by node, and runs what is ticked', async () => {
+  it('shows removed and kept items per node, and cleans the selected nodes', async () => {
     const { user, cluster, dialog } = await open()
     expect(await dialog.findByText('Free 400 MiB on 2 nodes?')).toBeVisible()
     const plan = dialog.getByRole('region', { name: 'Plan for n1' })
-    expect(plan).toHaveTextContent(/Removed from n1.*web:1\.0no task for 12 d/)
+    expect(plan).toHaveTextContent(/Removed from n1.*web:1\.0unused for 12 d/)
     expect(plan).toHaveTextContent(/Stays on n1.*version of shop_web.*previous version of shop_web/)
     expect(dialog.getByRole('checkbox', { name: 'Free space on n3' })).toBeDisabled()
     expect(dialog.getByText(/The key of 10.0.0.13 is not known/)).toBeVisible()
@@ -154,7 +153,7 @@ describe('freeing space', () => {
     ])
   })
 
-  it('removes volumes only where they are ticked and the word is typed', async () => {
+  it('removes volumes only if they are selected and confirmed by typing', async () => {
     const { user, cluster, dialog } = await open()
     const volumes = await dialog.findByRole('checkbox', { name: /Unused volumes/ })
     expect(volumes).not.toBeChecked()

@@ -1,41 +1,45 @@
-// The images of all nodes, and their newer versions.
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { ImagesReading, NewerTag } from '../../../shared/model/image.ts'
+import type { ImageInventory, NewerTag } from '../../../shared/model/image.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { wireOpen } from '../../api/followStream.ts'
+import { waitForTransport } from '../../api/followStream.ts'
 import type { LiveValue } from '../../api/liveValue.ts'
-import { useReading, type Reading } from '../../api/useReading.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
-import { lookedUp } from './imageWords.ts'
+import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
+import { getImagesToCheck } from './imageLabels.ts'
 
-/** Engines add up the disk space each time. */
-const everyMs = 5 * 60_000
+/** Long, because Docker recalculates disk usage on every request. */
+const REFRESH_INTERVAL_MS = 5 * 60_000
 
-/** @param sizes counts volumes, too, which takes long: then nothing is read again by itself */
-export function useImages(connectionId: string, sizes = false): Reading<ImagesReading> {
+/** @param sizes also measure volumes. This is slow, so it turns off automatic refresh. */
+export function useImages(connectionId: string, sizes = false): NodeScan<ImageInventory> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),
     [connectionId, sizes],
   )
-  return useReading({ connectionId, read, changedBy: 'image.', everyMs: sizes ? null : everyMs })
+  return useNodeScan({
+    connectionId,
+    read,
+    changedBy: 'image.',
+    intervalMs: sizes ? null : REFRESH_INTERVAL_MS,
+  })
 }
 
-/** By image; looked up once its nodes have answered, which the program does at most once a day. */
+/** By image name. Starts after all nodes have responded. The main process caches the results for a day. */
 export function useNewerTags(
   connectionId: string,
-  reading: ImagesReading | null,
+  reading: ImageInventory | null,
 ): ReadonlyMap<string, NewerTag> {
   const client = useClient()
   const { wire } = useApi()
   const [found, setFound] = useState<readonly NewerTag[]>([])
-  const images = reading?.ended === true ? lookedUp(reading.images).join('\n') : ''
+  const images = reading?.ended === true ? getImagesToCheck(reading.images).join('\n') : ''
   useEffect(() => {
     if (images === '') return undefined
     const stop = new AbortController()
-    const wanted = { connectionId, images: images.split('\n') }
-    const open = (): AsyncIterable<NewerTag[]> => client.images.newer(wanted, { signal: stop.signal })
-    // The column keeps its dashes; the next reading tries again.
+    const request = { connectionId, images: images.split('\n') }
+    const open = (): AsyncIterable<NewerTag[]> => client.images.newer(request, { signal: stop.signal })
+    // On failure, the column keeps showing dashes until the next lookup.
     lookUp(wire, open, setFound, stop.signal).catch(() => {})
     return () => stop.abort()
   }, [client, wire, connectionId, images])
@@ -43,12 +47,12 @@ export function useNewerTags(
 }
 
 async function lookUp(
-  wire: LiveValue<WireStatus>,
+  wire: LiveValue<TransportStatus>,
   open: () => AsyncIterable<NewerTag[]>,
-  see: (found: NewerTag[]) => void,
+  onResult: (found: NewerTag[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  await wireOpen(wire, signal)
+  await waitForTransport(wire, signal)
   if (signal.aborted) return
-  for await (const found of open()) if (!signal.aborted) see(found)
+  for await (const found of open()) if (!signal.aborted) onResult(found)
 }

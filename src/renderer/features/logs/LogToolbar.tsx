@@ -1,4 +1,3 @@
-// Search, levels, range, and what to do with the lines.
 import { ActionIcon, Button, Checkbox, Menu, Popover, TextInput, Tooltip } from '@mantine/core'
 import {
   IconAdjustmentsHorizontal,
@@ -17,8 +16,8 @@ import { formatCount, formatPlural } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { LogRangePicker } from './LogRangePicker.tsx'
-import { searchedPasts, type LogRange } from './logRange.ts'
-import { chosenLevels } from './logView.ts'
+import { historySearchRanges, type LogRange } from './logRange.ts'
+import { selectLevel } from './logView.ts'
 import type { LogSearch } from './searchHits.ts'
 import classes from './LogsPane.module.css'
 
@@ -32,19 +31,19 @@ export interface LogToolbarProps {
   readonly search: LogSearch
   readonly onSearch: (search: LogSearch) => void
   readonly isSearching: boolean
-  /** Whether the pattern is no regular expression. */
-  readonly isFaulty: boolean
+  /** Whether the regular expression is invalid. */
+  readonly isInvalid: boolean
   readonly onlyHits: boolean
   readonly onOnlyHits: (onlyHits: boolean) => void
-  /** Lines with a hit. */
+  /** The number of matching lines. */
   readonly hits: number
-  /** Which of them is current, from 0; null where none is. */
+  /** The zero-based index of the current match. */
   readonly hit: number | null
   readonly onStep: (step: 1 | -1) => void
-  /** Looks for the same on the nodes, back to then. */
-  readonly onSearchPast: (since: string | null) => void
+  /** Runs the current search against the log history on the nodes. */
+  readonly onSearchHistory: (since: string | null) => void
   readonly byLevel: ReadonlyMap<LogLevel, number>
-  /** Only these are shown; empty: all. */
+  /** The levels to show. Empty shows all levels. */
   readonly levels: ReadonlySet<LogLevel>
   readonly onLevels: (levels: ReadonlySet<LogLevel>) => void
   readonly range: LogRange
@@ -56,7 +55,7 @@ export interface LogToolbarProps {
   readonly onFollow: (follow: boolean) => void
   readonly onDownload: () => void
   /** Moves the focus to the lines. */
-  readonly onLines: () => void
+  readonly onFocusLines: () => void
 }
 
 export const levelNames: Readonly<Record<LogLevel, string>> = {
@@ -84,14 +83,14 @@ export function LogToolbar(props: LogToolbarProps) {
         placeholder="Search"
         leftSection={<IconSearch size={15} stroke={1.6} aria-hidden />}
         value={search.text}
-        error={props.isFaulty}
+        error={props.isInvalid}
         spellCheck={false}
         onChange={(event) => onSearch({ ...search, text: event.currentTarget.value })}
         onKeyDown={(event) => {
           if (event.key === 'Enter') props.onStep(event.shiftKey ? -1 : 1)
           if (event.key === 'Escape') onSearch({ ...search, text: '' })
-          // On to the lines: shortcuts are letters, which this field would take for words.
-          if (event.key === 'Escape' || event.key === 'ArrowDown') props.onLines()
+          // Move focus to the lines so that single-key shortcuts work again.
+          if (event.key === 'Escape' || event.key === 'ArrowDown') props.onFocusLines()
         }}
         rightSectionWidth={78}
         rightSection={
@@ -117,17 +116,17 @@ export function LogToolbar(props: LogToolbarProps) {
         }
       />
       {search.text !== '' && <Hits {...props} />}
-      {search.text !== '' && !props.isFaulty && range.found === undefined && (
+      {search.text !== '' && !props.isInvalid && range.search === undefined && (
         <Menu position="bottom-start">
           <Menu.Target>
             <Button size="xs" variant="subtle" rightSection={<IconChevronDown size={13} aria-hidden />}>
-              Search the past
+              Search history
             </Button>
           </Menu.Target>
           <Menu.Dropdown>
-            <Menu.Label>On the nodes: only lines that match are read</Menu.Label>
-            {searchedPasts.map(({ label, since }) => (
-              <Menu.Item key={label} onClick={() => props.onSearchPast(since)}>
+            <Menu.Label>Searches on the nodes and loads only matching lines</Menu.Label>
+            {historySearchRanges.map(({ label, since }) => (
+              <Menu.Item key={label} onClick={() => props.onSearchHistory(since)}>
                 {label}
               </Menu.Item>
             ))}
@@ -153,10 +152,10 @@ function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
   return (
     <span className={classes.hits}>
       <span role="status">{isSearching ? 'Searching…' : hitsText(hits, hit)}</span>
-      <ActionIcon aria-label="Previous hit" size="xs" disabled={hits === 0} onClick={() => onStep(-1)}>
+      <ActionIcon aria-label="Previous match" size="xs" disabled={hits === 0} onClick={() => onStep(-1)}>
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
-      <ActionIcon aria-label="Next hit" size="xs" disabled={hits === 0} onClick={() => onStep(1)}>
+      <ActionIcon aria-label="Next match" size="xs" disabled={hits === 0} onClick={() => onStep(1)}>
         <IconChevronDown size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
     </span>
@@ -164,14 +163,14 @@ function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
 }
 
 const hitsText = (hits: number, hit: number | null): string => {
-  if (hits === 0) return 'No hits'
+  if (hits === 0) return 'No matches'
   return hit === null ? formatPlural(hits, 'line') : `${formatCount(hit + 1)} of ${formatCount(hits)}`
 }
 
 function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
-  const present = logLevels.filter((level) => (byLevel.get(level) ?? 0) > 0 || levels.has(level))
-  // A log whose lines name no level has nothing to choose from.
-  if (present.length < 2) return null
+  const available = logLevels.filter((level) => (byLevel.get(level) ?? 0) > 0 || levels.has(level))
+  // There is nothing to filter unless the log has at least two levels.
+  if (available.length < 2) return null
   return (
     <div className={classes.levels} role="group" aria-label="Levels">
       <button
@@ -182,17 +181,17 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
       >
         All
       </button>
-      {present.map((level) => (
+      {available.map((level) => (
         <Tooltip
           key={level}
-          label={levels.has(level) ? 'Ctrl+click removes it' : 'Show only these. Ctrl+click adds them'}
+          label={levels.has(level) ? 'Ctrl+click to deselect' : 'Show only this level. Ctrl+click to add it'}
         >
           <button
             type="button"
             className={classes.level}
             aria-pressed={levels.has(level)}
             onClick={(event) =>
-              onLevels(chosenLevels(levels, level, event.ctrlKey || event.metaKey || event.shiftKey))
+              onLevels(selectLevel(levels, level, event.ctrlKey || event.metaKey || event.shiftKey))
             }
           >
             <span className={classes.swatch} data-level={level} aria-hidden="true" />
@@ -264,7 +263,7 @@ interface ToggleProps {
   readonly children: React.ReactNode
 }
 
-/** A way to search, in the field itself. */
+/** A search option inside the search field. */
 function Toggle({ label, on, onToggle, children }: ToggleProps) {
   return (
     <Tooltip label={label}>

@@ -1,4 +1,4 @@
-// What has lines in a log, each with its colour: the tasks of one service, or the services of a log of several.
+// Builds the legend entries: tasks for a single service's log, or services for a combined log.
 import { byName } from '../../../shared/text/byName.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -6,23 +6,23 @@ import { formatPlural, shortId } from '../../ui/format.ts'
 import type { LogBuffer } from './logBuffer.ts'
 
 export interface LegendItem {
-  /** Of a task or a service. */
+  /** A task or service ID. */
   readonly id: string
-  /** Short, as in `api.1`. */
+  /** A short name, such as `api.1`. */
   readonly name: string
   /** The node of a task, or how many tasks a service has. */
   readonly note: string
   readonly lines: number
   readonly ended: boolean
-  /** CSS colour of its mark. */
-  readonly colour: string
+  /** A CSS color. */
+  readonly color: string
 }
 
-const colourOf = (index: number): string => `var(--sd-chart-${(index % 6) + 1})`
+const colorOf = (index: number): string => `var(--sd-chart-${(index % 6) + 1})`
 
 const endedPhases: ReadonlySet<Task['phase']> = new Set(['failed', 'complete', 'ended'])
 
-/** The tasks that have lines here, in order of slot. */
+/** The tasks with lines in the buffer, in slot order. */
 export function taskItems(
   buffer: LogBuffer,
   tasks: ReadonlyMap<string, Task>,
@@ -41,12 +41,12 @@ export function taskItems(
       note: nodeId === null ? '' : (hostname(nodeId) ?? shortId(nodeId)),
       lines: buffer.byTask.get(id) ?? 0,
       ended: task === undefined || endedPhases.has(task.phase),
-      colour: colourOf(index),
+      color: colorOf(index),
     }
   })
 }
 
-/** These services, and those that were removed but have lines here. */
+/** Also includes removed services that still have lines in the buffer. */
 export function serviceItems(buffer: LogBuffer, services: readonly Service[]): readonly LegendItem[] {
   const isOneStack = new Set(services.map((service) => service.stack)).size === 1
   const removed = [...buffer.byService.keys()].filter((id) => !services.some((service) => service.id === id))
@@ -58,8 +58,8 @@ export function serviceItems(buffer: LogBuffer, services: readonly Service[]): r
       ended: false,
     })),
     ...removed.map((id) => ({ id, name: shortId(id), note: 'removed', ended: true })),
-  ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, colour: colourOf(index) }))
+  ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, color: colorOf(index) }))
 }
 
-/** `shop_api.3` → `api.3`, where the page's title names the stack already. */
+/** Shortens `shop_api.3` to `api.3`, for pages whose title already names the stack. */
 export const withoutStack = (name: string): string => name.replace(/^[^_]*_(?=.)/, '')

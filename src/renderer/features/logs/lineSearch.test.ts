@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { LineSearch, patience, type Searcher } from './lineSearch.ts'
+import { LineSearch, REGEX_TIMEOUT_MS, type Searcher } from './lineSearch.ts'
 import { LogBuffer } from './logBuffer.ts'
-import { expressionOf, faultOf, findHits, type LogSearch } from './searchHits.ts'
+import { toRegExp, findPatternError, findHits, type LogSearch } from './searchHits.ts'
 
 const search = (text: string, options: Partial<LogSearch> = {}): LogSearch => ({
   text,
@@ -11,18 +11,18 @@ const search = (text: string, options: Partial<LogSearch> = {}): LogSearch => ({
 })
 const regex = { isRegex: true }
 
-describe('the hits in a line', () => {
-  const hits = (line: string, ...asked: Parameters<typeof search>) =>
-    findHits(expressionOf(search(...asked)), line)
+describe('findHits', () => {
+  const hits = (line: string, ...query: Parameters<typeof search>) =>
+    findHits(toRegExp(search(...query)), line)
 
-  it('are those of a text as it is typed', () => {
+  it('matches plain text literally', () => {
     expect(hits('a TimeOut b timeout', 'timeout')).toEqual([2, 9, 12, 19])
     expect(hits('a TimeOut b timeout', 'timeout', { matchCase: true })).toEqual([12, 19])
     expect(hits('f(x) [1].$', '(x) [1].$')).toEqual([1, 10])
     expect(hits('fine', 'timeout')).toBeNull()
   })
 
-  it('are those of a regular expression, which may match without a character', () => {
+  it('matches regular expressions, including empty matches', () => {
     expect(hits('timed out, refused', 'time(out|d out)|refused', regex)).toEqual([0, 9, 11, 18])
     expect(hits('any', '^', regex)).toEqual([])
   })
@@ -32,23 +32,23 @@ it.each([
   ['pay(ments', 'Unterminated group', 8],
   ['a)b', "Unmatched ')'", 0],
   ['*a', 'Nothing to repeat', 0],
-])('the pattern %s is wrong, and where', (text, reason, at) => {
-  expect(faultOf(search(text, regex))).toEqual({ reason, at })
-  expect(faultOf(search(text))).toBeNull()
+])('reports the error and its position in the pattern %s', (text, reason, at) => {
+  expect(findPatternError(search(text, regex))).toEqual({ reason, at })
+  expect(findPatternError(search(text))).toBeNull()
 })
 
-describe('a search in a log that grows', () => {
+describe('LineSearch', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
   let ended = 0
-  /** Answers at the next turn, and never to a pattern that takes for ever. */
+  /** Responds on the next tick, except to a pattern with catastrophic backtracking. */
   const start = (): Searcher => ({
-    search({ search: asked, lines }, told) {
-      told('begun')
-      if (asked.text === '(a+)+$') return
-      const expression = expressionOf(asked)
-      setTimeout(() => told(lines.map((line) => findHits(expression, line))))
+    search({ search: query, lines }, onMessage) {
+      onMessage('begun')
+      if (query.text === '(a+)+$') return
+      const expression = toRegExp(query)
+      setTimeout(() => onMessage(lines.map((line) => findHits(expression, line))))
     },
     end: () => void (ended += 1),
   })
@@ -66,43 +66,43 @@ describe('a search in a log that grows', () => {
       })),
     )
 
-  it('finds what comes later, and keeps the hits of the search before until it is through', () => {
+  it('searches new lines and keeps the previous results until a new search finishes', () => {
     const buffer = new LogBuffer()
     const lines = new LineSearch(start)
-    const keys = () => [...lines.found.get().hits.keys()]
+    const keys = () => [...lines.results.get().hits.keys()]
     write(buffer, 'one', 'two', 'one more')
     const one = search('one')
-    lines.look(one, buffer.lines)
-    expect(lines.found.get().state).toBe('searching')
+    lines.update(one, buffer.lines)
+    expect(lines.results.get().state).toBe('searching')
     vi.runAllTimers()
     expect(keys()).toEqual([0, 2])
     write(buffer, 'none', 'other')
-    lines.look(one, buffer.lines)
+    lines.update(one, buffer.lines)
     vi.runAllTimers()
     expect(keys()).toEqual([0, 2, 3])
 
-    lines.look(search('two'), buffer.lines)
+    lines.update(search('two'), buffer.lines)
     expect(keys()).toEqual([0, 2, 3])
     vi.runAllTimers()
     expect(keys()).toEqual([1])
-    lines.look(null, buffer.lines)
+    lines.update(null, buffer.lines)
     expect(keys()).toEqual([])
   })
 
-  it('is ended where a pattern takes too long; the next one is searched', () => {
+  it('stops a pattern that takes too long and still runs the next search', () => {
     const buffer = new LogBuffer()
     const lines = new LineSearch(start)
     write(buffer, 'aaaa!')
     const endless = search('(a+)+$', regex)
     const before = ended
-    lines.look(endless, buffer.lines)
-    vi.advanceTimersByTime(patience)
-    expect(lines.found.get().state).toBe('stopped')
+    lines.update(endless, buffer.lines)
+    vi.advanceTimersByTime(REGEX_TIMEOUT_MS)
+    expect(lines.results.get().state).toBe('stopped')
     expect(ended).toBe(before + 1)
-    lines.look(endless, buffer.lines)
-    expect(lines.found.get().state).toBe('stopped')
-    lines.look(search('!'), buffer.lines)
+    lines.update(endless, buffer.lines)
+    expect(lines.results.get().state).toBe('stopped')
+    lines.update(search('!'), buffer.lines)
     vi.runAllTimers()
-    expect(lines.found.get()).toMatchObject({ state: 'done', hits: new Map([[0, [4, 5]]]) })
+    expect(lines.results.get()).toMatchObject({ state: 'done', hits: new Map([[0, [4, 5]]]) })
   })
 })

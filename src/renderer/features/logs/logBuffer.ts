@@ -1,48 +1,48 @@
-// What the log view holds: the newest lines of one stream in time order, counted by task, service and level, bounded.
+// A bounded buffer of the latest log lines in time order, with counts by task, service and level.
 import type { LogLine } from '../../../shared/model/logLine.ts'
 import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { terminalLine, type TerminalLine } from '../../../shared/text/terminalLine.ts'
 
-export interface ShownLine extends LogLine, Pick<TerminalLine, 'colours'> {
-  /** Grows by one a line within one buffer; the key for lists and what a hit points to. */
+export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colours'> {
+  /** A sequence number within the buffer. Used as the React key and to identify search matches. */
   readonly key: number
   readonly level: LogLevel
-  /** Goes on from the line before it (a stack trace) and may be folded into it. */
+  /** Whether this is a stack frame, which can be folded into the preceding line. */
   readonly frame: boolean
-  /** Milliseconds since 1970, for the histogram. */
+  /** The timestamp in epoch milliseconds. */
   readonly ms: number
 }
 
-/** More than this many lines would cost memory without helping anybody read; the oldest go first, and it is said. */
-export const keptLines = 200_000
-/** Characters, for logs with very long lines. */
-const keptCharacters = 50_000_000
+/** Limits memory use. The oldest lines are dropped first, and the UI reports how many. */
+export const MAX_BUFFER_LINES = 200_000
+/** A second limit, for logs with very long lines. */
+const MAX_BUFFER_CHARS = 50_000_000
 
-/** A mutable buffer with a version, so that a view subscribes once and thousands of lines a second cost one render. */
+/** Mutable and versioned, so that appending thousands of lines causes only one render. */
 export class LogBuffer {
-  readonly lines: ShownLine[] = []
+  readonly lines: DisplayLine[] = []
   readonly byTask = new Map<string, number>()
   readonly byService = new Map<string, number>()
   readonly byLevel = new Map<LogLevel, number>()
-  /** Lines that came after a later one and were put in their place. */
+  /** The number of lines that arrived out of order. */
   late = 0
-  /** Oldest lines that were let go. */
+  /** The number of old lines that were dropped. */
   dropped = 0
   version = 0
   private characters = 0
   private readonly listeners = new Set<() => void>()
-  private readonly kept: number
-  /** Each line comes with strings of its own for the same few ids: one of each is kept. */
+  private readonly maxLines: number
+  /** Interns IDs, because every incoming line has its own copies of the same few strings. */
   private readonly ids = new Map<string, string>()
   private nextKey = 0
 
-  constructor(kept: number = keptLines) {
-    this.kept = kept
+  constructor(maxLines: number = MAX_BUFFER_LINES) {
+    this.maxLines = maxLines
   }
 
-  /** Adds lines; those that are older than what stands are put where their time stamp belongs. */
+  /** Out-of-order lines are inserted by timestamp. */
   append(lines: readonly LogLine[]): void {
-    for (const line of lines) this.place(line)
+    for (const line of lines) this.insert(line)
     this.trim()
     this.changed()
   }
@@ -63,17 +63,17 @@ export class LogBuffer {
     return () => this.listeners.delete(listener)
   }
 
-  private place(line: LogLine): void {
+  private insert(line: LogLine): void {
     const { text, colours } = terminalLine(line.text)
-    const shown: ShownLine = {
-      // One by one: a spread is slower, and ten thousand lines may come each second.
+    const shown: DisplayLine = {
+      // Listing the fields is faster than a spread, which matters at 10,000 lines per second.
       seq: line.seq,
       at: line.at,
       stream: line.stream,
       cut: line.cut,
-      taskId: this.oneOf(line.taskId),
-      serviceId: this.oneOf(line.serviceId),
-      nodeId: this.oneOf(line.nodeId),
+      taskId: this.intern(line.taskId),
+      serviceId: this.intern(line.serviceId),
+      nodeId: this.intern(line.nodeId),
       text,
       colours,
       key: this.nextKey++,
@@ -94,17 +94,17 @@ export class LogBuffer {
     increase(this.byLevel, shown.level)
   }
 
-  private oneOf(id: string): string {
+  private intern(id: string): string {
     const known = this.ids.get(id)
     if (known === undefined) this.ids.set(id, id)
     return known ?? id
   }
 
   private trim(): void {
-    // A fiftieth at a time: cutting one line off the front for each new one would move the whole array every time.
-    if (this.lines.length <= this.kept * 1.02 && this.characters <= keptCharacters * 1.02) return
+    // Trim in steps of 2%. Removing one line per append would shift the whole array each time.
+    if (this.lines.length <= this.maxLines * 1.02 && this.characters <= MAX_BUFFER_CHARS * 1.02) return
     let count = 0
-    while (this.lines.length - count > this.kept || this.characters > keptCharacters) {
+    while (this.lines.length - count > this.maxLines || this.characters > MAX_BUFFER_CHARS) {
       const line = this.lines[count]
       if (line === undefined) break
       count += 1
@@ -123,13 +123,13 @@ export class LogBuffer {
   }
 }
 
-/** Nanosecond stamps of one length compare as text; that keeps what a Date would round away. */
-function isAfter(earlier: ShownLine | undefined, later: ShownLine): boolean {
-  return earlier !== undefined && compareStamps(earlier.at, later.at) > 0
+/** Compares timestamps as text, because `Date` would lose the nanoseconds. */
+function isAfter(earlier: DisplayLine | undefined, later: DisplayLine): boolean {
+  return earlier !== undefined && compareTimestamps(earlier.at, later.at) > 0
 }
 
-/** Compares two RFC 3339 UTC stamps with any number of fraction digits. */
-export function compareStamps(a: string, b: string): number {
+/** Compares two RFC 3339 UTC timestamps of any precision. */
+export function compareTimestamps(a: string, b: string): number {
   if (a.length === b.length) return a === b ? 0 : a < b ? -1 : 1
   const [secondsA = '', fractionA = ''] = a.replace(/Z$/, '').split('.')
   const [secondsB = '', fractionB = ''] = b.replace(/Z$/, '').split('.')

@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { GrowingHistogram } from './linesOverTime.ts'
-import { LogBuffer, type ShownLine } from './logBuffer.ts'
-import { chosenLevels, GrowingView, logText, logView, splitHits, type LogFilter } from './logView.ts'
+import { IncrementalHistogram } from './incrementalHistogram.ts'
+import { LogBuffer, type DisplayLine } from './logBuffer.ts'
+import {
+  selectLevel,
+  IncrementalView,
+  formatLogDownload,
+  logView,
+  splitHits,
+  type LogFilter,
+} from './logView.ts'
 
 const all: LogFilter = {
   hits: new Map(),
@@ -30,17 +37,17 @@ function linesOf(...entries: readonly (readonly [second: number, text: string, t
   return buffer.lines
 }
 
-const hitsIn = (lines: readonly ShownLine[], text: string) =>
+const hitsIn = (lines: readonly DisplayLine[], text: string) =>
   new Map(lines.filter((line) => line.text.toLowerCase().includes(text)).map((line) => [line.key, []]))
 
-describe('the view of a log', () => {
-  it('shows every line and no hit without a filter', () => {
+describe('logView', () => {
+  it('shows every line without a filter', () => {
     const view = logView(linesOf([1, 'a'], [2, 'b']), all)
     expect(view.rows.map((row) => row.line.text)).toEqual(['a', 'b'])
     expect(view.hits).toEqual([])
   })
 
-  it('points at the rows with a hit, and shows only them where asked', () => {
+  it('lists the matching rows and can hide the others', () => {
     const lines = linesOf([1, 'Timeout'], [2, 'fine'], [3, 'a timeout'])
     const hits = hitsIn(lines, 'timeout')
     expect(logView(lines, { ...all, hits }).hits).toEqual([0, 2])
@@ -59,7 +66,7 @@ describe('the view of a log', () => {
     expect(texts({ hidden: new Set(['of t2']) })).toEqual(['ERROR no'])
   })
 
-  it('folds a stack trace after its first frame, and keeps traces of two tasks apart', () => {
+  it('folds each task’s stack trace separately after its first frame', () => {
     const frame = '    at f (/a.js:1:1)'
     const lines = linesOf(
       [1, 'ERROR a', 't1'],
@@ -87,7 +94,7 @@ describe('the view of a log', () => {
     ])
   })
 
-  it('folds errors that say the same, whatever else their fields hold', () => {
+  it('folds errors with the same message and cause, ignoring other fields', () => {
     const failed = (path: string, error: string) =>
       JSON.stringify({ level: 'error', msg: 'request failed', error, path })
     const lines = linesOf(
@@ -106,17 +113,17 @@ describe('the view of a log', () => {
     expect(repeats({ foldTraces: false })).toHaveLength(6)
   })
 
-  it('shows a folded frame where the search hits it', () => {
+  it('shows a folded frame if it matches the search', () => {
     const lines = linesOf([1, 'ERROR a'], [2, '    at f (/a.js:1:1)'], [3, '    at needle (/a.js:1:1)'])
     expect(logView(lines, { ...all, hits: hitsIn(lines, 'needle') }).hits).toEqual([2])
   })
 })
 
-it('a view that grows is as one made anew, also where a line comes late or the oldest are dropped', () => {
+it('incremental updates match a full rebuild, even with late or dropped lines', () => {
   const frame = '    at f (/a.js:1:1)'
   const buffer = new LogBuffer(8)
-  const growing = new GrowingView()
-  const histogram = new GrowingHistogram()
+  const growing = new IncrementalView()
+  const histogram = new IncrementalHistogram()
   const batches = [
     [line(1, 'ERROR a'), line(2, frame)],
     [line(4, frame), line(5, frame), line(6, 'b')],
@@ -127,28 +134,28 @@ it('a view that grows is as one made anew, also where a line comes late or the o
   for (const batch of batches) {
     buffer.append(batch)
     const lines = [...buffer.lines]
-    expect(growing.of(lines, all)).toEqual(logView(lines, all))
-    expect(histogram.of(lines, 4, null)).toEqual(new GrowingHistogram().of(lines, 4, null))
+    expect(growing.update(lines, all)).toEqual(logView(lines, all))
+    expect(histogram.of(lines, 4, null)).toEqual(new IncrementalHistogram().of(lines, 4, null))
   }
   expect(buffer.dropped).toBeGreaterThan(0)
-  expect(growing.of([...buffer.lines], { ...all, foldTraces: false }).rows).toHaveLength(8)
+  expect(growing.update([...buffer.lines], { ...all, foldTraces: false }).rows).toHaveLength(8)
 })
 
-it('a click on a level shows only that one, a second click all again; a held key adds it', () => {
-  const errors = chosenLevels(new Set(), 'error', false)
+it('a click selects one level, a second click selects all, and a modifier key adds a level', () => {
+  const errors = selectLevel(new Set(), 'error', false)
   expect([...errors]).toEqual(['error'])
-  expect([...chosenLevels(errors, 'warn', false)]).toEqual(['warn'])
-  expect([...chosenLevels(errors, 'warn', true)]).toEqual(['error', 'warn'])
-  expect([...chosenLevels(errors, 'error', false)]).toEqual([])
+  expect([...selectLevel(errors, 'warn', false)]).toEqual(['warn'])
+  expect([...selectLevel(errors, 'warn', true)]).toEqual(['error', 'warn'])
+  expect([...selectLevel(errors, 'error', false)]).toEqual([])
 })
 
 describe('the histogram', () => {
-  const histogram = (...of: Parameters<GrowingHistogram['of']>) => new GrowingHistogram().of(...of)
-  it('counts every line once, the last one too', () => {
+  const histogram = (...of: Parameters<IncrementalHistogram['of']>) => new IncrementalHistogram().of(...of)
+  it('counts every line once, including the last', () => {
     const bins = histogram(linesOf([0, 'ERROR'], [5, 'x'], [10, 'x']), 4, null)
     expect(bins.map((bin) => bin.counts.rest + bin.counts.error)).toEqual([1, 1, 0, 1])
   })
-  it('tells apart what matches a search', () => {
+  it('counts search matches separately', () => {
     const lines = linesOf([0, 'ERROR a'], [0, 'ERROR b'], [0, 'b'])
     expect(histogram(lines, 1, (line) => line.text.endsWith('b'))[0]?.counts).toEqual({
       error: 1,
@@ -157,14 +164,14 @@ describe('the histogram', () => {
       rest: 1,
     })
   })
-  it('is empty without lines and whole with one', () => {
+  it('handles zero lines and a single line', () => {
     expect(histogram([], 4, null)).toEqual([])
     expect(histogram(linesOf([0, 'x']), 4, null)[0]!.counts.rest).toBe(1)
   })
 })
 
-describe('hits within a line', () => {
-  it('are cut out in their own case', () => {
+describe('splitHits', () => {
+  it('splits at the matches and preserves their case', () => {
     expect(splitHits('a TimeOut b timeout', [2, 9, 12, 19])).toEqual([
       { text: 'a ', hit: false, from: 0 },
       { text: 'TimeOut', hit: true, from: 2 },
@@ -174,13 +181,13 @@ describe('hits within a line', () => {
   })
 })
 
-it('a download holds stamp, task, stream and text of each line', () => {
-  expect(logText(linesOf([1, 'hello']), all, () => 'web.1')).toBe(
+it('a download contains the timestamp, task, stream and text of each line', () => {
+  expect(formatLogDownload(linesOf([1, 'hello']), all, () => 'web.1')).toBe(
     '2026-01-01T00:00:01Z\tweb.1\tstdout\thello\n',
   )
 })
 
-it('a download holds the frames that are folded on the screen, and no task that is hidden', () => {
+it('a download includes folded frames but not hidden tasks', () => {
   const lines = linesOf(
     [1, 'Error: x'],
     [2, '    at a (a.js:1:1)'],
@@ -188,7 +195,7 @@ it('a download holds the frames that are folded on the screen, and no task that 
     [4, 'no', 't2'],
   )
   expect(logView(lines, all).rows).toHaveLength(3)
-  const text = logText(lines, { ...all, hidden: new Set(['t2']) }, () => 'web.1')
+  const text = formatLogDownload(lines, { ...all, hidden: new Set(['t2']) }, () => 'web.1')
   expect(text.split('\n').map((line) => line.split('\t')[3])).toEqual([
     'Error: x',
     '    at a (a.js:1:1)',

@@ -1,4 +1,4 @@
-// The Metrics tab of a node, service or stack: CPU, memory, disk and network over time, under one cross-hair.
+// The Metrics tab of a node, service or stack: CPU, memory, disk and network over time, with a shared crosshair.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useCallback, useMemo, useState } from 'react'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -6,11 +6,11 @@ import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/metrics.ts'
 import { metricsQuery } from '../../api/queries.ts'
-import { useOtherProgram } from '../../api/useOtherProgram.ts'
+import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
 import { role } from '../../theme/roles.ts'
-import { gapsIn, nearestIndex, spreadOf } from '../../ui/chart/chartScale.ts'
+import { findGaps, nearestIndex, getSeriesStats } from '../../ui/chart/chartScale.ts'
 import { TimeChart, type ChartCursor, type ChartDot, type ChartLine } from '../../ui/chart/TimeChart.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { hexagonPath } from '../../ui/hexagon.ts'
@@ -18,8 +18,8 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import typography from '../../ui/typography.module.css'
-import { axisTicks, spanTime } from '../logs/logTime.ts'
-import { whyNotNode } from './figureWords.ts'
+import { axisTicks, formatSpanTime } from '../logs/logTime.ts'
+import { explainMissingNodeMetrics } from './formatMetrics.ts'
 import {
   chartViews,
   historyBetween,
@@ -28,18 +28,18 @@ import {
   restartsView,
   type ChartView,
 } from './metricsCharts.ts'
-import { useMetricsLines, useMetricsRange } from './MetricsChoices.tsx'
+import { useMetricsLines, useMetricsRange } from './MetricsControls.tsx'
 import classes from './MetricsPane.module.css'
 
 export interface MetricsPaneProps {
   readonly subject: MetricsSubject
   /** As in `node3`. */
   readonly name: string
-  /** Bytes of a node's memory. */
+  /** The node's total memory in bytes. */
   readonly memoryTotal?: number
-  /** Only the line of this name, as of one task among those of its service. */
+  /** Shows only the series with this name, such as one task of a service. */
   readonly line?: string
-  /** All that is known of a service's tasks, ended ones too. */
+  /** All of a service's tasks, including stopped tasks. */
   readonly tasks?: readonly Task[] | null
 }
 
@@ -51,32 +51,32 @@ export function MetricsPane(props: MetricsPaneProps) {
     ...metricsQuery(client, useConnectionId(), subject, range),
     placeholderData: keepPreviousData,
   })
-  const figures = useFigures()
+  const metrics = useMetrics()
   const shown = useMemo(
     () => (history.data === undefined || line === undefined ? history.data : onlyLine(history.data, line)),
     [history.data, line],
   )
   if (shown === undefined) {
-    if (history.error === null) return <LoadingRows label={`Reading figures of ${name}`} />
+    if (history.error === null) return <LoadingRows label={`Loading metrics for ${name}`} />
     return (
       <LoadError
         error={history.error}
-        errorTitle={`Figures of ${name} could not be read.`}
+        errorTitle={`Could not load the metrics for ${name}.`}
         onRetry={() => void history.refetch()}
       />
     )
   }
-  // Tasks that end within a second are never measured.
+  // Tasks that exit within a second are never measured.
   if (!hasValues(shown) && shown.exits.list.length === 0) {
     return (
       <EmptyState title="Nothing recorded yet">
-        {subject.kind === 'node' && figures.missing.has(subject.id)
-          ? whyNotNode(subject.id, figures)
-          : 'Swarmdeck records figures while it runs. The first ones appear within half a minute.'}
+        {subject.kind === 'node' && metrics.missing.has(subject.id)
+          ? explainMissingNodeMetrics(subject.id, metrics)
+          : 'Swarmdeck records metrics while it is running. The first values appear within 30 seconds.'}
       </EmptyState>
     )
   }
-  // Another range begins with everything in sight.
+  // The key resets the zoom when the range changes.
   return <Charts key={range} {...props} history={shown} />
 }
 
@@ -99,14 +99,14 @@ function Charts({
   tasks = null,
 }: MetricsPaneProps & { readonly history: MetricsHistory }) {
   const [cursor, setCursor] = useState<ChartCursor | null>(null)
-  const other = useOtherProgram()
+  const other = useBackgroundOwner()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
-  // The tasks of a large swarm are not recorded one by one.
-  const hasParts = [...history.cpu, ...history.memory].some((series) => series.name !== '')
-  const isSum = (lines === 'sum' || !hasParts) && line === undefined
-  const isByNode = lines === 'node' && hasParts && line === undefined
-  const nodes = useClusterSelect((picture) => picture.nodesById)
+  // A large swarm has no per-task history.
+  const hasBreakdown = [...history.cpu, ...history.memory].some((series) => series.name !== '')
+  const isSum = (lines === 'sum' || !hasBreakdown) && line === undefined
+  const isByNode = lines === 'node' && hasBreakdown && line === undefined
+  const nodes = useClusterSelect((state) => state.nodesById)
   const nodeOfTask = useMemo(
     () =>
       new Map(
@@ -116,7 +116,7 @@ function Charts({
       ),
     [tasks, nodes],
   )
-  const diskTotal = useFigures().nodes.get(subject.id)?.diskTotal ?? null
+  const diskTotal = useMetrics().nodes.get(subject.id)?.diskTotal ?? null
   const span = zooms.at(-1)
   const shown = useMemo(
     () => (span === undefined ? history : historyBetween(history, span.from, span.to)),
@@ -132,7 +132,7 @@ function Charts({
         isByNode,
         memoryTotal: memoryTotal ?? null,
         diskTotal,
-        // The network is counted for whole services.
+        // Network traffic is recorded per service, not per task.
       }).filter(({ id }) => line === undefined || id !== 'network'),
       ...(tasks === null ? [] : [restartsView(shown.exits, tasks, shown.times[0] ?? 0)]),
     ],
@@ -142,7 +142,7 @@ function Charts({
   const last = times.at(-1) ?? 0
   const gaps = useMemo(() => {
     const all = [...shown.cpu, ...shown.memory, ...shown.disk, ...shown.network]
-    return gapsIn(
+    return findGaps(
       times,
       all.map((series) => series.values),
     ).map((gap) => ({
@@ -151,8 +151,8 @@ function Charts({
     }))
   }, [shown, times, last])
   const connectionId = useConnectionId()
-  const service = useClusterSelect((picture) =>
-    subject.kind === 'service' ? (picture.servicesById.get(subject.id)?.name ?? null) : null,
+  const service = useClusterSelect((state) =>
+    subject.kind === 'service' ? (state.servicesById.get(subject.id)?.name ?? null) : null,
   )
   const changeAt = useCallback(
     (at: number) =>
@@ -173,7 +173,7 @@ function Charts({
   )
   const cursorAt = cursor === null ? null : cursor.at
   const hasSeconds = (times[1] ?? 0) - first < 60_000
-  const readingTime = (at: number): string => (hasSeconds ? spanTime(at, last) : timeText(at, last))
+  const readingTime = (at: number): string => (hasSeconds ? formatSpanTime(at, last) : timeText(at, last))
   const ticks = useMemo(() => axisTicks(first, last, 5), [first, last])
   return (
     <div className={classes.pane}>
@@ -184,7 +184,7 @@ function Charts({
               <h2>{chart.title}</h2>
               <span className={classes.note}>
                 {chart.note}
-                {chart.band !== null && '; grey: the others'}
+                {chart.band !== null && '; gray: all others'}
               </span>
               <span className={classes.now}>{nowText(chart)}</span>
             </header>
@@ -194,9 +194,9 @@ function Charts({
               {...chart}
               ticks={ticks}
               marks={marks}
-              // All charts have the same: the Tab key stops at them once.
+              // All charts have the same markers, so only the first makes them tab stops.
               hasMarkStops={index === 0}
-              // The latest ones are known from Swarm, whether Swarmdeck ran or not.
+              // Recent restarts come from Swarm, so they are known even if Swarmdeck was not running.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}
@@ -222,7 +222,7 @@ function Charts({
       </div>
       <p className={classes.kept}>
         {span === undefined ? (
-          `Figures are recorded while Swarmdeck runs${other === null ? '' : `, now by ${other} on this machine`}.`
+          `Metrics are recorded while Swarmdeck is running${other === null ? '' : `, currently by ${other} on this computer`}.`
         ) : (
           <>
             {timeText(first, last)} to {timeText(last, last)}{' '}
@@ -234,21 +234,22 @@ function Charts({
         {isSum &&
           lines !== 'sum' &&
           hasValues(history) &&
-          ' Only the sum is recorded for this span, as always in a large swarm.'}
+          ' Only the sum is recorded for this period. Large swarms have no per-task history.'}
       </p>
     </div>
   )
 }
 
-const timeText = (at: number, beside: number): string => spanTime(at, beside).replace(/:\d\d$/, '')
+const timeText = (at: number, reference: number): string =>
+  formatSpanTime(at, reference).replace(/:\d\d$/, '')
 
-/** The newest values, as in `2.4 cores in all` or `25 GiB of 32 GiB`. */
+/** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
 function nowText(chart: ChartView): string {
   if (chart.id === 'restarts') return `${chart.failed} failed`
   const total = chart.total?.at(-1) ?? null
   if (chart.total !== null) {
     if (total === null) return ''
-    if (chart.lines.length > 1) return `${chart.format(total)} in all`
+    if (chart.lines.length > 1) return `${chart.format(total)} total`
     if (chart.capacity !== null && chart.id !== 'cpu')
       return `${chart.format(total)} of ${chart.format(chart.capacity)}`
     return chart.format(total)
@@ -274,14 +275,14 @@ interface ValuesProps {
   readonly chart: ChartView
   readonly index: number
   readonly time: string
-  /** What happened about then. */
+  /** Events near the cursor. */
   readonly events: readonly ChartDot[]
   readonly nodeOfTask: ReadonlyMap<string, string>
 }
 
-const mostParts = 5
+const MAX_BREAKDOWN_ROWS = 5
 
-/** What the lines are at the cross-hair, the highest first; under a whole, what most of it is. */
+/** The values at the crosshair, highest first. A total also lists its largest contributors. */
 function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
   const at = <Line extends { readonly values: ChartLine['values'] }>(lines: readonly Line[]) =>
     lines
@@ -291,8 +292,8 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
       })
       .toSorted((a, b) => b.value - a.value)
   const rows = at(chart.lines)
-  const isWhole = chart.lines.length === 1 && chart.lines[0]?.name === ''
-  const parts = isWhole ? at(chart.parts).slice(0, mostParts) : []
+  const isTotal = chart.lines.length === 1 && chart.lines[0]?.name === ''
+  const breakdown = isTotal ? at(chart.breakdown).slice(0, MAX_BREAKDOWN_ROWS) : []
   return (
     <>
       <div>
@@ -311,7 +312,7 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
             <span className={classes.amount}>{chart.format(value)}</span>
           </div>
         ))}
-        {parts.map(({ line, value }) => (
+        {breakdown.map(({ line, value }) => (
           <div key={line.name} className={classes.value} data-part>
             {line.name}
             <span className={classes.amount}>{chart.format(value)}</span>
@@ -324,7 +325,7 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
 
 const Mark = ({ line }: { readonly line: ChartLine }) => (
   <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
-    <path d={hexagonPath(6, 6, 5)} fill={role(line.colour)} />
+    <path d={hexagonPath(6, 6, 5)} fill={role(line.color)} />
   </svg>
 )
 
@@ -334,18 +335,18 @@ interface SummaryProps {
   readonly marks: readonly { readonly at: number; readonly text: string }[]
 }
 
-/** The chart in words, for screen readers. */
+/** A text version of the chart, for screen readers. */
 function Summary({ chart, gaps, marks }: SummaryProps) {
   const format = (value: number | null = null) => (value === null ? 'not recorded' : chart.format(value))
   return (
     <div className={typography.visuallyHidden}>
       <SimpleTable
         caption={chart.title}
-        rows={chart.lines.map(({ name, values }) => ({ name, spread: spreadOf(values) }))}
+        rows={chart.lines.map(({ name, values }) => ({ name, spread: getSeriesStats(values) }))}
         rowId={({ name }) => name}
         columns={[
           { label: 'Line', isRowHeader: true, render: ({ name }) => name || chart.title },
-          { label: 'Newest', render: ({ spread }) => format(spread?.last) },
+          { label: 'Latest', render: ({ spread }) => format(spread?.last) },
           { label: 'Lowest', render: ({ spread }) => format(spread?.lowest) },
           { label: 'Average', render: ({ spread }) => format(spread?.mean) },
           { label: 'Highest', render: ({ spread }) => format(spread?.highest) },

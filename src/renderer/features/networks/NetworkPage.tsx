@@ -1,4 +1,3 @@
-// One network: which services and containers are in it, where its addresses come from, its options.
 import { IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { Fragment } from 'react'
@@ -12,7 +11,7 @@ import { useCluster } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { networkQuery } from '../../api/queries.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -23,7 +22,7 @@ import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import { networkRows, networkTraits } from './networkRows.ts'
@@ -47,33 +46,35 @@ export function NetworkPage() {
   const shared = sharedNames(members, (each) => ids.get(each) ?? each).filter(
     ({ network }) => network === found.id,
   )
-  return <Found key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
+  return (
+    <NetworkView key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
+  )
 }
 
-interface FoundProps {
+interface NetworkViewProps {
   readonly connectionId: string
   readonly network: Network
   readonly users: readonly string[]
   readonly shared: readonly SharedName[]
 }
 
-function Found({ connectionId, network, users, shared }: FoundProps) {
+function NetworkView({ connectionId, network, users, shared }: NetworkViewProps) {
   const { id, name } = network
   const details = useQuery({
     ...networkQuery(useClient(), connectionId, id),
-    // Containers come and go without the manager being told.
+    // Polls because the manager gets no events when containers on other nodes attach or detach.
     refetchInterval: 10_000,
   })
   const traits = networkTraits(network)
-  const unfit = predefinedNetworks.has(name)
-    ? 'The engine itself made it and keeps it'
+  const disabledReason = predefinedNetworks.has(name)
+    ? 'Predefined Docker networks cannot be removed'
     : users.length > 0
       ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to it`
       : null
   return (
     <DetailPage
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Networks', to: address.networks(connectionId) }}
           title={name}
           pill={
@@ -85,7 +86,7 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
               action={{ kind: 'network.remove', network: name }}
               icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
               color="red"
-              unfit={unfit}
+              disabledReason={disabledReason}
             >
               Remove…
             </ActionButton>
@@ -136,14 +137,14 @@ interface DetailsProps {
 
 function Details({ connectionId, network, shared }: DetailsProps) {
   const { services, containers, unread, ipam, options, peers, labels } = network
-  const given = Object.entries(options).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
-  const named = Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
+  const optionList = Object.entries(options).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
+  const labelList = Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
   return (
     <>
       {shared.length > 0 && (
-        <Panel title="Names of several services" count={shared.length} flush>
+        <Panel title="Ambiguous DNS names" count={shared.length} flush>
           <SimpleTable
-            label="Names that stand for several services"
+            label="Names that resolve to several services"
             rows={shared}
             rowId={({ name }) => name}
             overflow="break"
@@ -151,10 +152,10 @@ function Details({ connectionId, network, shared }: DetailsProps) {
               {
                 label: 'Name',
                 mono: true,
-                render: ({ name }) => <StatusWord status="warn">{name}</StatusWord>,
+                render: ({ name }) => <StatusLabel status="warn">{name}</StatusLabel>,
               },
               {
-                label: 'Requests reach any of',
+                label: 'Resolves to',
                 render: ({ services: users }) =>
                   users.map((user, index) => (
                     <Fragment key={user}>
@@ -186,7 +187,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
               mono: true,
               render: (service) => service.vip || 'none: DNS round robin',
             },
-            { label: 'Also reached as', mono: true, render: (service) => service.aliases.join(', ') },
+            { label: 'Aliases', mono: true, render: (service) => service.aliases.join(', ') },
           ]}
         />
       </Panel>
@@ -198,8 +199,8 @@ function Details({ connectionId, network, shared }: DetailsProps) {
           overflow="break"
           empty={
             unread.length === 0
-              ? 'No container is in it.'
-              : 'No container is in it on the nodes that answered.'
+              ? 'No containers are attached.'
+              : 'No containers are attached on the nodes that responded.'
           }
           columns={[
             { label: 'Container', mono: true, render: (container) => container.name },
@@ -214,9 +215,9 @@ function Details({ connectionId, network, shared }: DetailsProps) {
         />
       </Panel>
       {unread.length > 0 && (
-        <Panel title="Not looked at" count={unread.length} flush>
+        <Panel title="Nodes not checked" count={unread.length} flush>
           <SimpleTable
-            label="Nodes that were not looked at"
+            label="Nodes that were not checked"
             rows={unread}
             rowId={({ nodeId }) => nodeId}
             overflow="break"
@@ -227,7 +228,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
                   <Link to={address.node(connectionId, nodeId, 'machine')}>{hostname}</Link>
                 ),
               },
-              { label: 'Why', render: ({ why }) => why },
+              { label: 'Reason', render: ({ why }) => why },
             ]}
           />
         </Panel>
@@ -243,11 +244,11 @@ function Details({ connectionId, network, shared }: DetailsProps) {
             })),
             { label: 'Address driver', value: ipam.driver || 'default' },
             { label: 'IPv6', value: network.ipv6 ? 'on' : 'off' },
-            { label: 'Options', value: given.join(', ') || 'none' },
-            { label: 'Labels', value: named.join(', ') || 'none' },
+            { label: 'Options', value: optionList.join(', ') || 'none' },
+            { label: 'Labels', value: labelList.join(', ') || 'none' },
             {
-              label: 'Nodes that have it',
-              value: peers.map((peer) => peer.address).join(', ') || 'not told by this manager',
+              label: 'Peer nodes',
+              value: peers.map((peer) => peer.address).join(', ') || 'not reported by this manager',
             },
           ]}
         />

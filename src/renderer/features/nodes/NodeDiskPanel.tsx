@@ -1,9 +1,9 @@
-// What Docker keeps on the node's disk: each kind with its largest part, and the way to free space.
+// Docker's disk usage on a node by category, with the largest item in each.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeDisk, NodeLink } from '../../../shared/model/nodeLink.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/metrics.ts'
 import { errorData } from '../../api/followStream.ts'
 import { nodeDiskQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -12,11 +12,11 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { MachineHead } from './MachineHead.tsx'
+import { MachineSectionHeader } from './MachineSectionHeader.tsx'
 import machine from './NodeMachine.module.css'
 import classes from './NodeDisk.module.css'
 
-const words: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {
+const categoryLabels: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {
   images: 'Images',
   containers: 'Container files',
   volumes: 'Volumes',
@@ -33,33 +33,42 @@ export interface NodeDiskPanelProps {
 export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) {
   const isDown = link.state.state === 'failed'
   const disk = useQuery({ ...nodeDiskQuery(useClient(), connectionId, node.id), enabled: !isDown })
-  const { diskUsed = null, diskTotal = null } = useFigures().nodes.get(node.id) ?? {}
+  const { diskUsed = null, diskTotal = null } = useMetrics().nodes.get(node.id) ?? {}
   return (
     <section className={machine.section} aria-labelledby="node-disk">
-      <MachineHead id="node-disk" title="Disk" again="Count again" query={disk} isDown={isDown} />
+      <MachineSectionHeader
+        id="node-disk"
+        title="Disk"
+        refreshLabel="Measure again"
+        query={disk}
+        isUnreachable={isDown}
+      />
       <p>
         {diskUsed !== null && diskTotal !== null
           ? `${formatBytes(diskUsed)} of ${formatBytes(diskTotal)} used. `
           : ''}
         {disk.data !== undefined && (
           <>
-            What Docker keeps there, counted{' '}
+            Docker’s usage was measured{' '}
             <RelativeTime at={new Date(disk.dataUpdatedAt).toISOString()} suffix="ago" />.
           </>
         )}
       </p>
       {disk.data !== undefined ? (
-        <DiskParts disk={disk.data} used={diskUsed} total={diskTotal} />
+        <DiskUsage disk={disk.data} used={diskUsed} total={diskTotal} />
       ) : isDown ? (
-        <p className={machine.waiting}>It is counted once the link works.</p>
+        <p className={machine.waiting}>Connect to the node to measure its disk usage.</p>
       ) : disk.error !== null ? (
         <ErrorNotice
           error={errorData(disk.error)}
-          title={`What fills the disk of ${node.hostname} could not be counted.`}
+          title={`Could not measure the disk usage of ${node.hostname}.`}
           onRetry={() => void disk.refetch()}
         />
       ) : (
-        <LoadingRows label={`Counting on ${node.hostname}; large volumes take minutes`} rows={5} />
+        <LoadingRows
+          label={`Measuring disk usage on ${node.hostname}; large volumes can take minutes`}
+          rows={5}
+        />
       )}
       {disk.data !== undefined && (
         <div className={machine.actions}>
@@ -70,29 +79,34 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
   )
 }
 
-interface DiskPartsProps {
+interface DiskUsageProps {
   readonly disk: NodeDisk
   readonly used: number | null
   readonly total: number | null
 }
 
-export function DiskParts({ disk: { parts, notes }, used, total }: DiskPartsProps) {
-  const counted = parts.reduce((sum, { bytes }) => sum + bytes, 0)
-  // Engines count links and sparse files their own way: the rest may be less than nothing.
-  const other = used === null ? 0 : Math.max(0, used - counted)
+export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
+  const measured = categories.reduce((sum, { bytes }) => sum + bytes, 0)
+  // Docker counts links and sparse files differently from the file system, so the remainder can be negative.
+  const other = used === null ? 0 : Math.max(0, used - measured)
   const rows = [
-    ...parts.map(({ kind, bytes, largest }) => ({ kind: kind as string, word: words[kind], bytes, largest })),
+    ...categories.map(({ kind, bytes, largest }) => ({
+      kind: kind as string,
+      word: categoryLabels[kind],
+      bytes,
+      largest,
+    })),
     ...(other > 0 ? [{ kind: 'other', word: 'Other files', bytes: other, largest: null }] : []),
   ]
-  const whole = Math.max(total ?? 0, counted + other, 1)
+  const scale = Math.max(total ?? 0, measured + other, 1)
   return (
     <>
       <div className={classes.bar} aria-hidden="true">
         {rows.map(({ kind, bytes }) => (
-          <span key={kind} data-kind={kind} style={{ width: `${(bytes / whole) * 100}%` }} />
+          <span key={kind} data-kind={kind} style={{ width: `${(bytes / scale) * 100}%` }} />
         ))}
       </div>
-      <ul className={classes.parts} aria-label="What fills the disk">
+      <ul className={classes.parts} aria-label="Disk usage">
         {rows.map(({ kind, word, bytes, largest }) => (
           <li key={kind}>
             <span className={classes.mark} data-kind={kind} aria-hidden="true" />
@@ -105,7 +119,7 @@ export function DiskParts({ disk: { parts, notes }, used, total }: DiskPartsProp
         ))}
       </ul>
       {notes.length > 0 && (
-        <ul className={machine.notes} aria-label="What could not be counted">
+        <ul className={machine.notes} aria-label="Items that could not be measured">
           {notes.map((note) => (
             <li key={note}>
               <StatusGlyph status="warn" size={13} />

@@ -1,31 +1,32 @@
-// Edits the labels of a node that placement rules ask for, and shows the engine's own, which only its machine can change.
+// Edits node labels. Engine labels are read-only, because they can be changed only on the node itself.
 import { Button } from '@mantine/core'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { labelErrors, labelsOf, sameLabels } from './labelPairs.ts'
-import { labelList } from './nodeWords.ts'
+import { formatLabels } from './nodeHelpers.ts'
 import { useLabelEdit } from './useLabelEdit.ts'
 import classes from './NodePage.module.css'
 
 export function NodeLabels({ node }: { readonly node: SwarmNode }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const { pairs, from, edited, change, discard } = useLabelEdit(node.labels)
   const errors = labelErrors(pairs)
-  const wanted = labelsOf(pairs)
-  const isSame = sameLabels(wanted, from)
-  const isWrong = Object.keys(errors).length > 0
-  const unfit = isSame && !isWrong ? 'Nothing is changed yet' : isWrong ? 'A label is not right yet' : null
-  const save = () => act({ kind: 'node.labels', node: node.id, labels: wanted, from })
+  const editedLabels = labelsOf(pairs)
+  const isSame = sameLabels(editedLabels, from)
+  const hasErrors = Object.keys(errors).length > 0
+  const disabledReason =
+    isSame && !hasErrors ? 'No changes to save' : hasErrors ? 'Fix the invalid labels first' : null
+  const save = () => act({ kind: 'node.labels', node: node.id, labels: editedLabels, from })
   return (
     <div className={classes.labels}>
       <section className={classes.section}>
         <h2>Node labels</h2>
-        <p>Constraints ask for them as node.labels.key==value.</p>
+        <p>Use them in placement constraints as node.labels.key==value.</p>
         <KeyValueEditor
           noun="label"
           pairs={pairs}
@@ -34,11 +35,11 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
           disabled={blocked !== null}
         />
         <div className={classes.actions}>
-          <DisabledReason reason={blocked ?? unfit}>
+          <DisabledReason reason={blocked ?? disabledReason}>
             <Button onClick={save}>Save labels…</Button>
           </DisabledReason>
           {blocked !== null && <span className={typography.small}>{blocked}</span>}
-          {edited && !sameLabels(wanted, node.labels) && (
+          {edited && !sameLabels(editedLabels, node.labels) && (
             <Button variant="subtle" color="gray" onClick={discard}>
               Undo changes
             </Button>
@@ -49,10 +50,11 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
         <section className={classes.section}>
           <h2>Engine labels</h2>
           <p>
-            Set in the engine&apos;s own configuration on that machine; constraints ask for engine.labels.
+            These are set in the Docker daemon configuration on the node. Constraints refer to them as
+            engine.labels.
           </p>
           <ul className={classes.fixed}>
-            {labelList(node.engineLabels).map((label) => (
+            {formatLabels(node.engineLabels).map((label) => (
               <li key={label}>{label}</li>
             ))}
           </ul>

@@ -1,23 +1,23 @@
-// The link to one node: which way leads there, how it stands, why it does not work, and what can be done about that.
+// The direct connection to a node: its route, status, errors and settings.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useWireState } from '../../api/cluster.ts'
+import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
-import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
-import { hostKeyOf } from '../connections/hostKeyDetails.ts'
+import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
+import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { formatLatency } from '../connections/latency.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { LinkQuestion } from './LinkQuestion.tsx'
-import { linkStatus, rootWords, triedWays, wayWords } from './linkWords.ts'
-import { NodeWayDialog } from './NodeWayDialog.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
+import { linkStatus, describeRootAccess, listRouteAttempts, describeRoute } from './nodeLinkFormat.ts'
+import { NodeRouteDialog } from './NodeRouteDialog.tsx'
 import classes from './NodeMachine.module.css'
 
 export interface NodeLinkPanelProps {
@@ -26,35 +26,35 @@ export interface NodeLinkPanelProps {
   readonly link: NodeLink
 }
 
-type Open = 'way' | 'key' | null
+type OpenDialog = 'way' | 'key' | null
 
 export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) {
   const client = useClient()
-  const wire = useWireState()
+  const transport = useTransportStatus()
   const demo = useClusterSelect(({ connection }) => connection.demo)
-  const [open, setOpen] = useState<Open>(null)
+  const [open, setOpen] = useState<OpenDialog>(null)
   const [busy, setBusy] = useState<'test' | 'forget' | null>(null)
-  const blocked = wire.state === 'open' ? null : 'The page has lost its link to Swarmdeck'
+  const blocked = transport.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
   const { state } = link
   const failure = state.state === 'failed' ? state.error : null
-  const isNone = failure?.code === 'nodeLink.none'
+  const hasNoRoute = failure?.code === 'nodeLink.none'
   const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
   const testing = (busy === 'test' && state.state !== 'asking') || state.state === 'testing'
 
   const run = (kind: 'test' | 'forget', work: Promise<unknown>) => {
     setBusy(kind)
-    work.catch(tellFailure).finally(() => setBusy(null))
+    work.catch(notifyError).finally(() => setBusy(null))
   }
   const test = () => run('test', client.nodes.testLink({ connectionId, node: node.id, ask: true }))
   const forget = () => run('forget', client.nodes.clearLink({ connectionId, node: node.id }))
 
   return (
     <section className={classes.section} aria-labelledby="node-link">
-      <h2 id="node-link">Link to this node</h2>
+      <h2 id="node-link">Connection to this node</h2>
       <p>Used for files, commands and certificates on this node.</p>
       <FactList facts={factsOf(link)} />
-      <LinkQuestion connectionId={connectionId} link={link} />
-      {failure !== null && isNone && (
+      <NodeAuthPrompt connectionId={connectionId} link={link} />
+      {failure !== null && hasNoRoute && (
         <div className={classes.none}>
           <p>
             <b>No connection to {node.hostname}.</b>
@@ -63,7 +63,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
           <p>{failure.hint}</p>
         </div>
       )}
-      {failure !== null && !isNone && (
+      {failure !== null && !hasNoRoute && (
         <div className={classes.failure}>
           <ErrorNotice
             error={failure}
@@ -73,7 +73,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
               hostKey !== null && (
                 <>
                   <Button size="xs" onClick={() => setOpen('key')}>
-                    Compare its key…
+                    Verify host key…
                   </Button>
                   <Button size="xs" variant="default" onClick={test}>
                     Test again
@@ -82,7 +82,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
               )
             }
           />
-          <TriedWays link={link} />
+          <RouteAttempts link={link} />
         </div>
       )}
       <div className={classes.actions}>
@@ -93,28 +93,28 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
               loading={testing}
               onClick={test}
             >
-              Test link
+              Test connection
             </Button>
           </DisabledReason>
         )}
         <DisabledReason reason={blocked}>
-          <Button variant={isNone && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
-            Reach it another way…
+          <Button variant={hasNoRoute && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
+            Set custom route…
           </Button>
         </DisabledReason>
         {link.own !== null && (
           <DisabledReason reason={blocked}>
             <Button variant="subtle" color="gray" loading={busy === 'forget'} onClick={forget}>
-              Forget its own way
+              Remove custom route
             </Button>
           </DisabledReason>
         )}
       </div>
       {open === 'way' && (
-        <NodeWayDialog connectionId={connectionId} node={node} link={link} onClose={() => setOpen(null)} />
+        <NodeRouteDialog connectionId={connectionId} node={node} link={link} onClose={() => setOpen(null)} />
       )}
       {open === 'key' && hostKey !== null && (
-        <FirstContactDialog
+        <VerifyHostKeyDialog
           name={node.hostname}
           hostKey={hostKey}
           onClose={() => setOpen(null)}
@@ -137,38 +137,38 @@ function factsOf(link: NodeLink) {
       label: 'State',
       value: (
         <div role="status">
-          <StatusWord status={status}>{word}</StatusWord>
+          <StatusLabel status={status}>{word}</StatusLabel>
           {state.state === 'testing' && <p className={typography.note}>{state.step}</p>}
         </div>
       ),
     },
-    ...(link.way === null ? [] : [{ label: 'Way', value: wayWords(link.way) }]),
+    ...(link.way === null ? [] : [{ label: 'Route', value: describeRoute(link.way) }]),
     ...(link.address === ''
       ? []
       : [{ label: 'Address', value: <span className={classes.mono}>{link.address}</span> }]),
     ...(state.state === 'ready'
       ? [
           {
-            label: 'Answer',
+            label: 'Response',
             value: [
               ...(state.latencyMs === null ? [] : [formatLatency(state.latencyMs)]),
               `Engine ${state.engineVersion}`,
             ].join(', '),
           },
-          { label: 'Commands as root', value: rootWords(state.root, link.address) },
+          { label: 'Root access', value: describeRootAccess(state.root, link.address) },
         ]
       : []),
     ...(tested === null ? [] : [{ label: 'Tested', value: <RelativeTime at={tested} suffix="ago" /> }]),
-    ...(state.state === 'untested' ? [{ label: 'Tested', value: 'Not yet since Swarmdeck started' }] : []),
+    ...(state.state === 'untested' ? [{ label: 'Tested', value: 'Not since Swarmdeck started' }] : []),
   ]
 }
 
-function TriedWays({ link }: { readonly link: NodeLink }) {
-  const tried = triedWays(link)
-  if (tried.length === 0) return null
+function RouteAttempts({ link }: { readonly link: NodeLink }) {
+  const attempts = listRouteAttempts(link)
+  if (attempts.length === 0) return null
   return (
-    <ul className={classes.tried} aria-label="What was tried">
-      {tried.map(({ way, address, message }) => (
+    <ul className={classes.tried} aria-label="Connection attempts">
+      {attempts.map(({ way, address, message }) => (
         <li key={`${way} ${address} ${message}`}>
           {way}, <span className={classes.mono}>{address}</span>: {message}
         </li>

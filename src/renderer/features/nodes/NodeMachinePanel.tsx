@@ -1,4 +1,4 @@
-// What only the machine itself knows, read over the link to it.
+// System information that has to be read directly from the node.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -10,9 +10,9 @@ import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { MachineHead } from './MachineHead.tsx'
+import { MachineSectionHeader } from './MachineSectionHeader.tsx'
 import { machineFacts, type MachineFact } from './machineFacts.ts'
 import classes from './NodeMachine.module.css'
 
@@ -22,12 +22,12 @@ export interface NodeMachinePanelProps {
   readonly link: NodeLink
 }
 
-/** Days are counted, not seconds. */
-const clockStepMs = 60_000
+/** The panel shows durations in days, so it does not need to update every second. */
+const CLOCK_STEP_MS = 60_000
 
 export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelProps) {
   const client = useClient()
-  const now = Math.floor(useNow() / clockStepMs) * clockStepMs
+  const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
   const isDown = link.state.state === 'failed'
   const machine = useQuery({
     ...nodeMachineQuery(client, connectionId, node.id, link.address),
@@ -35,20 +35,26 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
   })
   return (
     <section className={classes.section} aria-labelledby="node-machine">
-      <MachineHead id="node-machine" title="Machine" again="Read again" query={machine} isDown={isDown} />
+      <MachineSectionHeader
+        id="node-machine"
+        title="Machine"
+        refreshLabel="Refresh"
+        query={machine}
+        isUnreachable={isDown}
+      />
       {machine.data !== undefined && isDown ? (
         <p>
-          As it was <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before
-          the link failed.
+          Last read <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before
+          the connection failed.
         </p>
       ) : (
-        <p>Read on {node.hostname} itself, over the link to it.</p>
+        <p>Read directly from {node.hostname}.</p>
       )}
       {machine.data !== undefined ? (
         <>
-          <FactList facts={machineFacts(machine.data, now).map(shown)} />
+          <FactList facts={machineFacts(machine.data, now).map(toFact)} />
           {machine.data.notes.length > 0 && (
-            <ul className={classes.notes} aria-label="What could not be read">
+            <ul className={classes.notes} aria-label="Information that could not be read">
               {machine.data.notes.map((note) => (
                 <li key={note}>
                   <StatusGlyph status="warn" size={13} />
@@ -59,21 +65,21 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
           )}
         </>
       ) : isDown ? (
-        <p className={classes.waiting}>It is read once the link works.</p>
+        <p className={classes.waiting}>Connect to the node to see its system information.</p>
       ) : machine.error !== null ? (
         <ErrorNotice
           error={errorData(machine.error)}
-          title={`What ${node.hostname} says of itself could not be read.`}
+          title={`Could not read system information from ${node.hostname}.`}
           onRetry={() => void machine.refetch()}
         />
       ) : (
-        <LoadingRows label={`Asking ${node.hostname}`} rows={6} />
+        <LoadingRows label={`Reading from ${node.hostname}`} rows={6} />
       )}
     </section>
   )
 }
 
-const shown = ({ label, value, isWarning }: MachineFact) => ({
+const toFact = ({ label, value, isWarning }: MachineFact) => ({
   label,
-  value: isWarning ? <StatusWord status="warn">{value}</StatusWord> : value,
+  value: isWarning ? <StatusLabel status="warn">{value}</StatusLabel> : value,
 })

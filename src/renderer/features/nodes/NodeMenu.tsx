@@ -1,4 +1,4 @@
-// Everything that can be done with one node, as a menu: at the end of its row, and what the head of its page leaves out.
+// The action menu for a node, used in table rows and in the header of the node page.
 import { ActionIcon, Menu } from '@mantine/core'
 import {
   IconArrowBigDownLine,
@@ -12,18 +12,25 @@ import {
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { availabilityOf, drainOf, otherRoleOf, removalOf, removalUnfit, roleUnfit } from './nodeWords.ts'
+import {
+  toAvailabilityAction,
+  toDrainAction,
+  toRoleAction,
+  toRemoveAction,
+  getRemoveDisabledReason,
+  getRoleDisabledReason,
+} from './nodeHelpers.ts'
 import classes from './NodeMenu.module.css'
 
 export interface NodeMenuProps {
   readonly node: SwarmNode
-  /** Only what the buttons beside it do not offer. */
-  readonly rest?: boolean
+  /** Omits the actions that already have a button next to the menu. */
+  readonly overflowOnly?: boolean
 }
 
-/** A button with the menu, for the head of a node's page. */
+/** The menu with its button, for the page header. */
 export function NodeMenu(props: NodeMenuProps) {
   return (
     <Menu position="bottom-end" withinPortal>
@@ -39,39 +46,42 @@ export function NodeMenu(props: NodeMenuProps) {
   )
 }
 
-export function NodeMenuItems({ node, rest = false }: NodeMenuProps) {
-  const act = useAct()
+export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
+  const act = useActionDialog()
   const blocked = useBlocked()
   const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
-  const managers = useClusterSelect(
-    (picture) => picture.nodes.filter(({ role }) => role === 'manager').length,
-  )
+  const managers = useClusterSelect((state) => state.nodes.filter(({ role }) => role === 'manager').length)
   const { availability, role } = node
-  const unfit = { role: roleUnfit([node], managers), removal: removalUnfit([node], connected) }
-  const item = (Icon: typeof IconDots, words: string, action: ActionInput, why: string | null = null) => (
+  const disabledReasons = {
+    role: getRoleDisabledReason([node], managers),
+    removal: getRemoveDisabledReason([node], connected),
+  }
+  const item = (Icon: typeof IconDots, label: string, action: ActionInput, reason: string | null = null) => (
     <Menu.Item
-      disabled={blocked !== null || why !== null}
+      disabled={blocked !== null || reason !== null}
       leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
       {...(action.kind === 'node.remove' ? { color: 'red' } : {})}
       onClick={() => act(action)}
     >
-      {words}
-      {blocked === null && why !== null && <span className={classes.why}>{why}</span>}
+      {label}
+      {blocked === null && reason !== null && <span className={classes.reason}>{reason}</span>}
     </Menu.Item>
   )
   return (
     <>
       {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
-      {!rest && availability !== 'drain' && item(IconTransferOut, 'Drain…', drainOf(node))}
-      {!rest && availability !== 'pause' && item(IconPlayerPause, 'Pause…', availabilityOf(node, 'pause'))}
-      {!rest &&
+      {!overflowOnly && availability !== 'drain' && item(IconTransferOut, 'Drain…', toDrainAction(node))}
+      {!overflowOnly &&
+        availability !== 'pause' &&
+        item(IconPlayerPause, 'Pause…', toAvailabilityAction(node, 'pause'))}
+      {!overflowOnly &&
         availability !== 'active' &&
-        item(IconPlayerPlay, 'Activate…', availabilityOf(node, 'active'))}
-      {!rest &&
+        item(IconPlayerPlay, 'Activate…', toAvailabilityAction(node, 'active'))}
+      {!overflowOnly &&
         (role === 'worker'
-          ? item(IconArrowBigUpLine, 'Promote…', otherRoleOf(node), unfit.role)
-          : item(IconArrowBigDownLine, 'Demote…', otherRoleOf(node), unfit.role))}
-      {item(IconTrash, 'Remove…', removalOf(node), unfit.removal)}
+          ? item(IconArrowBigUpLine, 'Promote…', toRoleAction(node), disabledReasons.role)
+          : item(IconArrowBigDownLine, 'Demote…', toRoleAction(node), disabledReasons.role))}
+      {item(IconTrash, 'Remove…', toRemoveAction(node), disabledReasons.removal)}
     </>
   )
 }

@@ -1,51 +1,55 @@
-// A node's page where the node is down, left the swarm, or was removed from here.
+// The node page for a node that is down, has left the swarm or was removed.
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
 import { health, node, operation, reason, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster, threeManagers, type ClusterScene } from '../../../testing/renderer/testCluster.tsx'
+import {
+  renderCluster,
+  threeManagers,
+  type RenderClusterOptions,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { NodePage } from './NodePage.tsx'
 
 const node4 = node({ id: 'n4', hostname: 'node4', state: 'down', message: 'heartbeat failure' })
-const draw = (scene: ClusterScene = {}) =>
-  drawCluster(
+const renderPage = (context: RenderClusterOptions = {}) =>
+  renderCluster(
     <Routes>
       <Route path="/c/c1/cluster" element={<Navigate to="/c/c1/nodes/n4" />} />
       <Route path="/c/c1/nodes" element="All nodes" />
       <Route path="/c/c1/nodes/:node" element={<NodePage />} />
     </Routes>,
-    scene,
+    context,
   )
-const picture = { nodes: [...threeManagers, node4], nodesById: new Map([['n4', node4]]) }
+const state = { nodes: [...threeManagers, node4], nodesById: new Map([['n4', node4]]) }
 
-it('of a node that is down lists what may still run there, not what had ended', async () => {
+it('lists only the tasks that may still be running on a down node', async () => {
   const lost = task({ id: 'lost', name: 'db.1', nodeId: 'n4', phase: 'ended', state: 'running' })
   const ended = task({ id: 'over', name: 'web.1', nodeId: 'n4', phase: 'ended', state: 'shutdown' })
-  draw({ picture, answers: { 'nodes.tasks': () => [lost, ended] } })
-  expect(await screen.findByText('May still run: its node is down')).toBeVisible()
+  renderPage({ snapshot: state, answers: { 'nodes.tasks': () => [lost, ended] } })
+  expect(await screen.findByText('May still be running: its node is down')).toBeVisible()
   expect(screen.getByText('Unknown')).toBeVisible()
   expect(screen.queryByText('web.1')).toBeNull()
 })
 
-it('does not claim that nothing runs where the swarm remembers no task', async () => {
-  draw({ picture, answers: { 'nodes.tasks': () => [] } })
+it('does not claim that a down node is idle if the swarm has no record of its tasks', async () => {
+  renderPage({ snapshot: state, answers: { 'nodes.tasks': () => [] } })
   expect(await screen.findByText('node4 is down. Its containers may still run.')).toBeVisible()
 })
 
-it('names the volume that a task began without', async () => {
+it('warns about a task that started with an empty volume', async () => {
   const db = service({ id: 's1', name: 'db', withoutData: [{ task: 't1', node: 'n1', empty: true }] })
   const here = task({ id: 't1', name: 'db.1', nodeId: 'n4' })
   const ready = { ...node4, state: 'ready' } as const
   const nodesById = new Map([...threeManagers, ready].map((each) => [each.id, each]))
-  draw({
-    picture: {
+  renderPage({
+    snapshot: {
       nodes: [...threeManagers, ready],
       nodesById,
       servicesById: new Map([['s1', db]]),
       tasksByNode: new Map([['n4', [here]]]),
     },
   })
-  expect(await screen.findByText('Began with an empty volume; the data is on node1')).toBeVisible()
+  expect(await screen.findByText('Started with an empty volume; the data is on node1')).toBeVisible()
 })
 
 it('offers to remove the entry of a node that left', async () => {
@@ -56,20 +60,20 @@ it('offers to remove the entry of a node that left', async () => {
     link: { kind: 'node', id: 'n4', name: 'node4' },
   })
   const last = task({ name: 'db.1', nodeId: 'n4', phase: 'ended', state: 'running' })
-  draw({
-    picture: { ...picture, health: health({ reasons: [left] }) },
+  renderPage({
+    snapshot: { ...state, health: health({ reasons: [left] }) },
     answers: { 'nodes.tasks': () => [last] },
   })
   expect(await screen.findByText(left.text)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Remove node4' })).toBeEnabled()
-  // Its containers ended with that.
-  expect(await screen.findByText('Nothing runs here now.')).toBeVisible()
+  // Leaving the swarm stopped its containers.
+  expect(await screen.findByText('No tasks are currently running.')).toBeVisible()
 })
 
-it('leads to the list once the node was removed from here, and says so where it never was there', async () => {
-  const drawn = draw({ picture: { nodes: threeManagers, nodesById: new Map() } })
+it('shows an unknown node as not found, and returns to the list after a removal', async () => {
+  const view = renderPage({ snapshot: { nodes: threeManagers, nodesById: new Map() } })
   expect(await screen.findByText('There is no node n4')).toBeVisible()
-  drawn.operate(
+  view.emitOperation(
     operation({
       connectionId: 'c1',
       action: { kind: 'node.remove', node: 'node4', force: false },

@@ -1,4 +1,4 @@
-// Which services are restarted so that their tasks spread anew, one after the other.
+// Lets the user choose which services to restart in order to redistribute their tasks.
 import { Checkbox } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -9,39 +9,39 @@ type Rebalance = Extract<ActionInput, { readonly kind: 'cluster.rebalance' }>
 
 export interface RebalanceDialogProps {
   readonly connectionId: string
-  /** All that may be chosen; they are ticked. */
+  /** Lists all candidate services. They are checked initially. */
   readonly action: Rebalance
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
 
-export function RebalanceDialog({ action: asked, ...common }: RebalanceDialogProps) {
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
-  const { services } = asked
+export function RebalanceDialog({ action: requested, ...common }: RebalanceDialogProps) {
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const { services } = requested
   const actions = useMemo<readonly [Rebalance]>(
-    () => [{ ...asked, services: services.filter((each) => !left.has(each)) }],
-    [asked, services, left],
+    () => [{ ...requested, services: services.filter((each) => !excluded.has(each)) }],
+    [requested, services, excluded],
   )
   const toggle = (name: string) =>
-    setLeft((before) => {
+    setExcluded((before) => {
       const next = new Set(before)
       if (!next.delete(name)) next.add(name)
       return next
     })
-  const isAny = left.size < services.length
+  const hasSelection = excluded.size < services.length
   return (
     <ActionForm
       {...common}
       actions={actions}
       confirm="Rebalance"
-      provisional={isAny ? 'Rebalance' : 'Rebalance nothing'}
-      asked={isAny}
+      provisional={hasSelection ? 'Rebalance' : 'No services selected'}
+      isReady={hasSelection}
       hasField={false}
     >
       {services.length > 1 && (
         <div className={classes.list} role="group" aria-label="Services to restart">
           {services.map((name) => (
-            <Checkbox key={name} label={name} checked={!left.has(name)} onChange={() => toggle(name)} />
+            <Checkbox key={name} label={name} checked={!excluded.has(name)} onChange={() => toggle(name)} />
           ))}
         </div>
       )}

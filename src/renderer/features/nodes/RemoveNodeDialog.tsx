@@ -1,11 +1,11 @@
-// Take a node out of the swarm: told to leave over its link, or by force where it cannot be told.
+// Removes nodes from the swarm. Offers a forced removal if a node cannot be reached.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { forceChoice } from './ForceChoice.tsx'
-import { goingTogether } from './goingTogether.ts'
-import { PlacesTable } from './PlacesTable.tsx'
-import { useNamedTitle } from './useNamedTitle.ts'
+import { createForceSlots } from './ForceCheckbox.tsx'
+import { withOtherNodes } from './withOtherNodes.ts'
+import { PlacementTable } from './PlacementTable.tsx'
+import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type Remove = Extract<ActionInput, { readonly kind: 'node.remove' }>
 
@@ -16,19 +16,19 @@ export interface RemoveNodeDialogProps {
   readonly onClose: () => void
 }
 
-export function RemoveNodeDialog({ actions: asked, ...common }: RemoveNodeDialogProps) {
-  const [force, setForce] = useState(asked[0].force ?? false)
+export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
+  const [force, setForce] = useState(requested[0].force ?? false)
   const actions = useMemo<readonly [Remove, ...Remove[]]>(() => {
-    const [first, ...rest] = goingTogether(asked)
+    const [first, ...rest] = withOtherNodes(requested)
     return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
-  }, [asked, force])
-  const choice = forceChoice({
+  }, [requested, force])
+  const forceSlots = createForceSlots({
     force,
     onChange: setForce,
     label: 'Remove it by force',
-    consequence: 'Removed from the swarm, but the machine still thinks it is a member.',
+    consequence: 'The node is removed from the swarm, but still considers itself a member.',
   })
-  const title = useNamedTitle(common.connectionId, actions)
+  const title = useNodeActionTitle(common.connectionId, actions)
   return (
     <ActionForm
       {...common}
@@ -36,12 +36,12 @@ export function RemoveNodeDialog({ actions: asked, ...common }: RemoveNodeDialog
       confirm={title}
       provisional={title}
       hasField={false}
-      afterRefusal={choice.afterRefusal}
+      afterError={forceSlots.afterError}
     >
       {({ preview, refusal }) => (
         <>
-          <PlacesTable places={preview?.places ?? []} folded />
-          {choice.among(refusal)}
+          <PlacementTable placements={preview?.places ?? []} collapsed />
+          {forceSlots.inForm(refusal)}
         </>
       )}
     </ActionForm>

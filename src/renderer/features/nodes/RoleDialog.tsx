@@ -1,10 +1,10 @@
-// Promote or demote: where the quorum would break, going on all the same is a choice of its own, with the name typed.
+// Promotes or demotes a node. Breaking the quorum requires checking a box and typing the node's name.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
-import { forceChoice } from './ForceChoice.tsx'
-import { useNamedTitle } from './useNamedTitle.ts'
+import { createForceSlots } from './ForceCheckbox.tsx'
+import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type ChangeRole = Extract<ActionInput, { readonly kind: 'node.role' }>
 
@@ -15,17 +15,17 @@ export interface RoleDialogProps {
   readonly onClose: () => void
 }
 
-export function RoleDialog({ action: asked, ...common }: RoleDialogProps) {
-  const [wanted, setWanted] = useState(asked)
-  const [force, setForce] = useState(asked.force ?? false)
-  const actions = useMemo<readonly [ChangeRole]>(() => [{ ...wanted, force }], [wanted, force])
-  const choice = forceChoice({
+export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {
+  const [baseAction, setBaseAction] = useState(requested)
+  const [force, setForce] = useState(requested.force ?? false)
+  const actions = useMemo<readonly [ChangeRole]>(() => [{ ...baseAction, force }], [baseAction, force])
+  const forceSlots = createForceSlots({
     force,
     onChange: setForce,
-    label: `${asked.role === 'manager' ? 'Promote' : 'Demote'} it all the same`,
-    consequence: 'The swarm may be left unable to change anything.',
+    label: `${requested.role === 'manager' ? 'Promote' : 'Demote'} anyway`,
+    consequence: 'The swarm may become unable to accept any changes.',
   })
-  const title = useNamedTitle(common.connectionId, actions)
+  const title = useNodeActionTitle(common.connectionId, actions)
   return (
     <ActionForm
       {...common}
@@ -33,10 +33,10 @@ export function RoleDialog({ action: asked, ...common }: RoleDialogProps) {
       confirm={title}
       provisional={title}
       hasField={false}
-      onLookAgain={() => setWanted(withoutFrom([wanted])[0])}
-      afterRefusal={choice.afterRefusal}
+      onRecheck={() => setBaseAction(withoutFrom([baseAction])[0])}
+      afterError={forceSlots.afterError}
     >
-      {({ refusal }) => choice.among(refusal)}
+      {({ refusal }) => forceSlots.inForm(refusal)}
     </ActionForm>
   )
 }

@@ -1,8 +1,8 @@
-// The facts of a machine in words, and which of them need a hand. Pure.
+// Formats a node's system information and flags values that need attention.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import { formatBytes, formatExact, formatPlural, formatSeconds } from '../../ui/format.ts'
-import { certificateRows, leftWords } from '../cluster/certificateFacts.ts'
+import { certificateRows, formatTimeLeft } from '../cluster/certificateFacts.ts'
 
 export interface MachineFact {
   readonly label: string
@@ -10,12 +10,12 @@ export interface MachineFact {
   readonly isWarning: boolean
 }
 
-/** Images and logs need room; below this an engine soon fails in odd ways. */
-const littleDisk = 0.1
-/** Certificates and Raft bear little more. */
-const muchOffsetMs = 2000
+/** Images and logs need space. Below this, Docker soon fails in unexpected ways. */
+const LOW_DISK_RATIO = 0.1
+/** Certificates and Raft tolerate little more skew than this. */
+const MAX_CLOCK_SKEW_MS = 2000
 
-/** @param now milliseconds since the epoch; what is not known reads as such */
+/** @param now milliseconds since the epoch */
 export function machineFacts(machine: NodeMachine, now: number): readonly MachineFact[] {
   const { disk, containers, uptimeSeconds, storageDriver, dockerRootDir } = machine
   return [
@@ -30,7 +30,7 @@ export function machineFacts(machine: NodeMachine, now: number): readonly Machin
     fact(
       'Disk',
       disk === null ? null : `${formatBytes(disk.freeBytes)} free of ${formatBytes(disk.totalBytes)}`,
-      disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < littleDisk,
+      disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < LOW_DISK_RATIO,
     ),
     fact('Up for', uptimeSeconds === null ? null : formatSeconds(uptimeSeconds)),
     clockFact(machine.clockOffsetMs),
@@ -53,17 +53,21 @@ function certificateFact({ certificate }: NodeMachine, now: number): MachineFact
   const until = formatExact(certificate.until)
   return fact(
     'Certificate',
-    left <= 0 ? `Ended on ${until}` : `${leftWords(left)} left, until ${until}`,
+    left <= 0 ? `Expired on ${until}` : `${formatTimeLeft(left)} left, until ${until}`,
     left <= 0 || (row?.isLate ?? false),
   )
 }
 
 function clockFact(offsetMs: number | null): MachineFact {
   if (offsetMs === null) return fact('Clock', null)
-  const off = Math.abs(offsetMs)
-  if (off < 500) return fact('Clock', 'As here')
-  const by = off < 10_000 ? `${Math.round(off / 100) / 10} s` : formatSeconds(off / 1000)
-  return fact('Clock', `${by} ${offsetMs > 0 ? 'ahead of' : 'behind'} this machine`, off >= muchOffsetMs)
+  const skewMs = Math.abs(offsetMs)
+  if (skewMs < 500) return fact('Clock', 'In sync')
+  const amount = skewMs < 10_000 ? `${Math.round(skewMs / 100) / 10} s` : formatSeconds(skewMs / 1000)
+  return fact(
+    'Clock',
+    `${amount} ${offsetMs > 0 ? 'ahead of' : 'behind'} this computer`,
+    skewMs >= MAX_CLOCK_SKEW_MS,
+  )
 }
 
 const pluginKinds: Readonly<Record<string, string>> = {
@@ -73,7 +77,7 @@ const pluginKinds: Readonly<Record<string, string>> = {
   Authorization: 'Access',
 }
 
-/** One line a kind, those that come with Docker and those that were installed alike. */
+/** One row per plugin type, including both built-in and installed plugins. */
 export function pluginFacts(
   plugins: SwarmNode['plugins'],
 ): ReadonlyArray<{ readonly label: string; readonly value: string }> {
@@ -86,6 +90,6 @@ export function pluginFacts(
 
 const fact = (label: string, value: string | null, isWarning = false): MachineFact => ({
   label,
-  value: value ?? 'Not known',
+  value: value ?? 'Unknown',
   isWarning,
 })

@@ -1,11 +1,11 @@
-// How far an operation has come: n of m, as segments up to 12, above as one fill.
+// An operation's progress bar. It is segmented up to a total of 12, and continuous above that.
 import type { Operation } from '../../../shared/model/operation.ts'
 import { formatCount } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import { operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 
-const mostSegments = 12
+const MAX_SEGMENTS = 12
 
 export function OperationProgress({ operation }: { readonly operation: Operation }) {
   const { progress } = operation
@@ -15,7 +15,7 @@ export function OperationProgress({ operation }: { readonly operation: Operation
   return (
     <span className={classes.progress}>
       <span className={classes.bar} data-status={status} aria-hidden="true">
-        {total <= mostSegments ? (
+        {total <= MAX_SEGMENTS ? (
           Array.from({ length: total }, (_, index) => (
             <span key={index} className={classes.segment} data-done={index < done || undefined} />
           ))

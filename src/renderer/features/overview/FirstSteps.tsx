@@ -1,4 +1,4 @@
-// What comes first in a new cluster: a stack, an app, or a small service to see that it works. The link to its page then stands here.
+// Getting started in a new cluster: deploy a stack, an app or a small sample service.
 import { Button } from '@mantine/core'
 import { IconExternalLink } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
@@ -8,15 +8,15 @@ import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Overview.module.css'
 
-/** Small, and shows a page. */
-const trial: ActionInput = {
+/** nginx is small and serves a page without any configuration. */
+const createSample: ActionInput = {
   kind: 'service.create',
   draft: {
     name: 'hello',
@@ -26,17 +26,19 @@ const trial: ActionInput = {
   },
 }
 
-const isTrial = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
+const isSample = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
 
-/** Until there is a service that somebody means to keep. */
-export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
-  const { connection, services, synced } = picture
+/** Shown until the cluster has a service other than the sample. */
+export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
+  const { connection, services, synced } = state
   const [first] = services
   if (connection.stacks !== undefined) return null
-  if (!synced || services.length > 1 || (first !== undefined && !isTrial(first))) return null
+  if (!synced || services.length > 1 || (first !== undefined && !isSample(first))) return null
   return (
     <Panel
-      title={first === undefined ? 'The swarm is ready. What runs on it?' : 'What runs on it next?'}
+      title={
+        first === undefined ? 'The swarm is ready. What do you want to run?' : 'What do you want to run next?'
+      }
       flush
     >
       <ul className={classes.firstSteps}>
@@ -52,22 +54,22 @@ export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
         </Step>
         {first === undefined ? (
           <Step title="Try a service" sentence="A small web server on port 8080, to see that it works.">
-            <ActionButton action={trial}>Create hello…</ActionButton>
+            <ActionButton action={createSample}>Create hello…</ActionButton>
           </Step>
         ) : (
-          <TrialStep service={first} picture={picture} />
+          <SampleStep service={first} state={state} />
         )}
       </ul>
     </Panel>
   )
 }
 
-function TrialStep({ service, picture }: { readonly service: Service; readonly picture: ClusterPicture }) {
+function SampleStep({ service, state }: { readonly service: Service; readonly state: ClusterSnapshot }) {
   const [port] = service.ports
-  const at = port === undefined ? null : portAddress(port, picture.nodes)
+  const at = port === undefined ? null : portAddress(port, state.nodes)
   const { status, word } = serviceStatus(service)
   return (
-    <Step title={service.name} sentence={<StatusWord status={status}>{word}</StatusWord>}>
+    <Step title={service.name} sentence={<StatusLabel status={status}>{word}</StatusLabel>}>
       {at !== null && (
         <Button
           variant="default"

@@ -1,4 +1,4 @@
-// A cluster at a glance: is it well, why not, what needs attention, what failed lately, what runs where, what happened last.
+// The cluster overview: health, findings, recent failures, task placement and latest events.
 import { useCluster } from '../../api/cluster.ts'
 import { useEvents } from '../activity/useEvents.ts'
 import { FirstSteps } from './FirstSteps.tsx'
@@ -7,27 +7,27 @@ import { LatestEvents } from './LatestEvents.tsx'
 import { NodeMap } from './NodeMap.tsx'
 import { NeedsAttention } from './NeedsAttention.tsx'
 import { RecentFailures } from './RecentFailures.tsx'
-import { SinglePoints } from './SinglePoints.tsx'
+import { SinglePointsOfFailure } from './SinglePointsOfFailure.tsx'
 import classes from './Overview.module.css'
 
-/** Failures of a day stand between everything else that happened. */
-const mostEvents = 200
+/** Large enough to include a day's failures among all the other events. */
+const MAX_EVENTS = 200
 
 export function OverviewPage() {
-  const picture = useCluster()
-  const happened = useEvents(picture.connection.id, mostEvents)
+  const state = useCluster()
+  const history = useEvents(state.connection.id, MAX_EVENTS)
   return (
     <div className={classes.page}>
-      <HealthHeading key={picture.connection.id} picture={picture} />
-      <FirstSteps picture={picture} />
+      <HealthHeading key={state.connection.id} state={state} />
+      <FirstSteps state={state} />
       <div className={classes.columns}>
-        <NeedsAttention picture={picture} />
-        <RecentFailures picture={picture} events={happened.events} />
+        <NeedsAttention state={state} />
+        <RecentFailures state={state} events={history.events} />
       </div>
-      <NodeMap picture={picture} />
+      <NodeMap state={state} />
       <div className={classes.columns}>
-        <LatestEvents connectionId={picture.connection.id} happened={happened} />
-        {picture.connection.stacks === undefined && <SinglePoints picture={picture} />}
+        <LatestEvents connectionId={state.connection.id} history={history} />
+        {state.connection.stacks === undefined && <SinglePointsOfFailure state={state} />}
       </div>
     </div>
   )

@@ -1,4 +1,4 @@
-// The one sentence of a cluster: first whether it is well, then why not, each reason with what to open. Pure.
+// Builds the overview's headline: the overall health, then the reasons with links.
 import type { ClusterHealth, HealthReason } from '../../../shared/model/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
@@ -6,7 +6,7 @@ import { formatCount, formatPlural } from '../../ui/format.ts'
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'hold'
 
-/** A stretch of the sentence: plain words, or words that open something. */
+/** Plain text or a link. */
 export type SentencePart =
   | { readonly kind: 'lead'; readonly text: string }
   | { readonly kind: 'text'; readonly text: string }
@@ -15,16 +15,15 @@ export type SentencePart =
       readonly text: string
       readonly tone: Tone
       readonly target: NonNullable<HealthReason['link']>
-      /** What is told of it. */
       readonly about: HealthReason['kind']
     }
 
-/** The headline keeps to one line: the list below it has the rest. */
-const mostNames = 3
+/** The headline must fit on one line. The list below it shows the rest. */
+const MAX_NAMES = 3
 
 /**
- * As in `1 service degraded: shop_search runs 2 of 3 replicas because no node fits.`, of several problems only what they are about:
- * `2 services crash looping, 1 node down: shop_api, node3 and shop_web.`
+ * One problem: `1 service degraded: shop_search runs 2 of 3 replicas because no node fits.`
+ * Several problems: `2 services crash looping, 1 node down: shop_api, node3 and shop_web.`
  */
 export function healthSentence(
   health: ClusterHealth,
@@ -33,47 +32,51 @@ export function healthSentence(
   scope = '',
 ): readonly SentencePart[] {
   const { reasons } = health
-  const parts: SentencePart[] = [{ kind: 'lead', text: lead(health, services, scope) }]
-  const say = (text: string) => parts.push({ kind: 'text', text })
-  const [first, ...others] = oneOfEachFirst(reasons)
+  const segments: SentencePart[] = [{ kind: 'lead', text: formatLead(health, services, scope) }]
+  const addText = (text: string) => segments.push({ kind: 'text', text })
+  const [first, ...others] = interleaveByKind(reasons)
   if (first !== undefined && others.length === 0) {
-    say(': ')
-    sayReason(parts, first)
+    addText(': ')
+    addReason(segments, first)
   } else if (first !== undefined) {
     const objects = [
       ...Map.groupBy([first, ...others], ({ link, kind, subject }) => link?.id ?? subject ?? kind).values(),
     ]
-    const shown = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, mostNames)
-    const left = objects.length - shown.length
+    const shown = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, MAX_NAMES)
+    const hidden = objects.length - shown.length
     for (const [index, reason] of shown.entries()) {
-      say(index === 0 ? ': ' : index === shown.length - 1 && left === 0 ? ' and ' : ', ')
-      if (reason.link !== null) parts.push(linkTo(reason, reason.link, reason.link.name))
+      addText(index === 0 ? ': ' : index === shown.length - 1 && hidden === 0 ? ' and ' : ', ')
+      if (reason.link !== null) segments.push(linkTo(reason, reason.link, reason.link.name))
     }
-    if (left > 0 && shown.length > 0) say(` and ${left} more`)
+    if (hidden > 0 && shown.length > 0) addText(` and ${hidden} more`)
   } else {
-    // These may last for months: the list of findings says so, the headline does not.
-    const lasting = ['versionsApart', 'namesShared', 'notBackedUp']
-    const passing = health.ongoing.filter(({ kind }) => !lasting.includes(kind))
-    const [change, ...more] = passing
+    // These can last for months, so they appear only in the list of findings.
+    const longLived = ['versionsApart', 'namesShared', 'notBackedUp']
+    const temporary = health.ongoing.filter(({ kind }) => !longLived.includes(kind))
+    const [change, ...more] = temporary
     if (change !== undefined) {
-      say(', while ')
-      sayReason(parts, change)
+      addText(', while ')
+      addReason(segments, change)
       if (more.length > 0)
-        say(more.length === 1 ? ' and 1 more change goes on' : ` and ${more.length} more changes go on`)
+        addText(
+          more.length === 1
+            ? ' and 1 more change is in progress'
+            : ` and ${more.length} more changes are in progress`,
+        )
     }
   }
-  say('.')
-  return parts
+  addText('.')
+  return segments
 }
 
 /** A node that is down must not be hidden behind ten services that crash. */
-function oneOfEachFirst(reasons: readonly HealthReason[]): readonly HealthReason[] {
+function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const turns = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
   const turnOf = new Map(turns.flatMap((same) => same.map((reason, turn) => [reason, turn] as const)))
   return reasons.toSorted((a, b) => (turnOf.get(a) ?? 0) - (turnOf.get(b) ?? 0))
 }
 
-/** Where more of it is told. */
+/** The page with details about a reason. */
 export function reasonAddress(
   connectionId: string,
   about: HealthReason['kind'],
@@ -83,8 +86,8 @@ export function reasonAddress(
   return kind === 'node' ? address.node(connectionId, id) : address.service(connectionId, name)
 }
 
-/** What happens on purpose, or goes on for months. */
-const calm: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
+/** Conditions that are intentional or long-lived are not shown as warnings. */
+const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
   versionsApart: 'hold',
   namesShared: 'hold',
   meshMissing: 'hold',
@@ -93,12 +96,11 @@ const calm: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
   serviceUpdating: 'busy',
 }
 
-/** How strongly a reason is shown. */
 export const toneOf = ({ severity, kind }: HealthReason): Tone =>
-  severity === 'critical' ? 'bad' : (calm[kind] ?? 'warn')
+  severity === 'critical' ? 'bad' : (mutedTones[kind] ?? 'warn')
 
-/** What the first clause counts, in this order. */
-const counted: readonly (readonly [
+/** The kinds that the first clause counts, in display order. */
+const countLabels: readonly (readonly [
   HealthReason['kind'],
   'service' | 'node' | 'manager' | 'file server',
   string,
@@ -110,35 +112,36 @@ const counted: readonly (readonly [
   ['nodeDown', 'node', 'down'],
   ['nodeLeft', 'node', 'gone'],
   ['dataLeft', 'service', 'without its data'],
-  ['managerUnreachable', 'manager', 'out of reach'],
+  ['managerUnreachable', 'manager', 'unreachable'],
   ['addressGone', 'manager', 'at an old address'],
   ['networkBroken', 'node', 'losing packets'],
   ['shareHung', 'file server', 'not responding'],
   ['shareFull', 'file server', 'low on space'],
   ['dataNotInVolume', 'service', 'without a data volume'],
   ['outOfMemory', 'service', 'out of memory'],
-  ['memoryNearLimit', 'service', 'short of memory'],
-  ['throttled', 'service', 'short of CPU'],
-  ['diskFull', 'node', 'short of disk'],
-  ['memoryFull', 'node', 'short of memory'],
-  ['clockApart', 'node', 'off the time'],
+  ['memoryNearLimit', 'service', 'low on memory'],
+  ['throttled', 'service', 'CPU-throttled'],
+  ['diskFull', 'node', 'low on disk space'],
+  ['memoryFull', 'node', 'low on memory'],
+  ['clockApart', 'node', 'with clock skew'],
 ]
 
-const mostKinds = 2
+const MAX_KINDS = 2
 
-function lead(
+function formatLead(
   { reasons }: ClusterHealth,
   services: readonly Pick<Service, 'health'>[],
   scope: string,
 ): string {
   if (reasons.some(({ kind }) => kind === 'quorumLost')) return 'No quorum'
-  const counts = counted.flatMap(([kind, noun, word]) => {
+  const counts = countLabels.flatMap(([kind, noun, word]) => {
     const count = reasons.filter((reason) => reason.kind === kind).length
     return count === 0 ? [] : [`${formatPlural(count, noun)}${noun === 'service' ? scope : ''} ${word}`]
   })
-  if (counts.length > mostKinds) return formatPlural(reasons.length, 'problem')
+  if (counts.length > MAX_KINDS) return formatPlural(reasons.length, 'problem')
   if (counts.length > 0) return counts.join(', ')
-  if (reasons.length > 0) return 'Quorum at risk'
+  if (reasons.some(({ kind }) => kind === 'quorumTight')) return 'Quorum at risk'
+  if (reasons.length > 0) return formatPlural(reasons.length, 'problem')
   const expected = services.filter(({ health }) => health !== 'stopped' && health !== 'complete')
   if (expected.some(({ health }) => health !== 'running')) return 'No problems'
   if (expected.length === 0) return services.length === 0 ? `No services${scope} yet` : 'No problems'
@@ -153,38 +156,38 @@ const linkTo = (
   text: string,
 ): SentencePart => ({ kind: 'link', text, tone: toneOf(reason), target, about: reason.kind })
 
-/** The object's name becomes the link; where the text does not begin with it, the whole clause does. */
-function sayReason(parts: SentencePart[], reason: HealthReason): void {
+/** Links the object's name, or the whole clause if the text does not start with the name. */
+function addReason(segments: SentencePart[], reason: HealthReason): void {
   const because = causeOf(reason)
   const { link } = reason
   if (link === null) {
-    parts.push({ kind: 'text', text: reason.text + because })
+    segments.push({ kind: 'text', text: reason.text + because })
   } else if (reason.text.startsWith(link.name)) {
-    parts.push(linkTo(reason, link, link.name))
-    parts.push({ kind: 'text', text: reason.text.slice(link.name.length) + because })
+    segments.push(linkTo(reason, link, link.name))
+    segments.push({ kind: 'text', text: reason.text.slice(link.name.length) + because })
   } else {
-    parts.push(linkTo(reason, link, reason.text))
-    if (because !== '') parts.push({ kind: 'text', text: because })
+    segments.push(linkTo(reason, link, reason.text))
+    if (because !== '') segments.push({ kind: 'text', text: because })
   }
 }
 
-/** Engine words about a machine stand in brackets; causes in plain words follow `because`. */
+/** Docker's messages about a node go in parentheses. Plain-language causes follow "because". */
 function causeOf({ kind, because }: HealthReason): string {
   if (because === null) return ''
   if (kind === 'shareHung' || kind === 'shareFull') return ` (${causeClause(because)})`
   if (kind === 'nodeDown' || kind === 'managerUnreachable') return ` (${because})`
-  // How often it crashed changes with every look.
+  // Drop the restart count, which changes with every poll.
   const clause = causeClause(
     kind === 'crashLooping' ? because.replace(/^.* restarts in [^,]*(?:, |$)/, '') : because,
   )
   if (clause === '') return ''
-  // What goes wrong on the way is not why it changes.
+  // A problem during an update is not the cause of the update, so "because" would be wrong.
   const isAside =
     kind === 'serviceUpdating' || kind === 'rolledBack' || kind === 'crashLooping' || kind === 'networkBroken'
   return isAside ? ` (${clause})` : ` because ${clause}`
 }
 
-/** The first clause of a cause, to follow `because`: the whole of it stands where the service is listed. */
+/** The first clause of a cause, for use after "because". The service list shows the full text. */
 export function causeClause(because: string): string {
   const cause = because.replace(/^The (?:update|rollback) is paused(?:: )?/, '')
   const [first = ''] = cause.split(/: |; | \(/, 1)

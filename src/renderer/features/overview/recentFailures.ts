@@ -1,30 +1,30 @@
-// What failed by itself within a day: one row for each service or node, the latest first. Pure.
+// Unexpected failures of the last day: one row per service or node, newest first.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface Failure {
   readonly event: SwarmEvent
-  /** What it is about is well again. */
-  readonly isSolved: boolean
+  /** The service or node has recovered. */
+  readonly isResolved: boolean
 }
 
-const hourMs = 3_600_000
-const dayMs = 24 * hourMs
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
 
 /**
  * @param events newest first
- * @param isWell whether what an event is about is well now
+ * @param isHealthy whether the event's service or node is healthy now
  */
 export function recentFailures(
   events: readonly SwarmEvent[],
-  isWell: (event: SwarmEvent) => boolean,
+  isHealthy: (event: SwarmEvent) => boolean,
   now: number,
 ): readonly Failure[] {
   const seen = new Set<string>()
   return events.flatMap((event) => {
     const age = now - Date.parse(event.at)
-    if (event.tone !== 'bad' || age > dayMs || seen.has(event.actorId)) return []
+    if (event.tone !== 'bad' || age > DAY_MS || seen.has(event.actorId)) return []
     seen.add(event.actorId)
-    const isSolved = isWell(event)
-    return isSolved && age > hourMs ? [] : [{ event, isSolved }]
+    const isResolved = isHealthy(event)
+    return isResolved && age > HOUR_MS ? [] : [{ event, isResolved }]
   })
 }

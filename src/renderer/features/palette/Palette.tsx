@@ -1,4 +1,4 @@
-// The command palette (Ctrl/Cmd+K): any object of any connected cluster, any action.
+// The command palette (Ctrl/Cmd+K) searches objects and actions in all connected clusters.
 import { Kbd, useMantineColorScheme } from '@mantine/core'
 import { Spotlight } from '@mantine/spotlight'
 import { IconSearch } from '@tabler/icons-react'
@@ -7,24 +7,24 @@ import { Fragment, useEffect, useLayoutEffect, useMemo, useRef, useState, type R
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections, useLivePictures } from '../../api/cluster.ts'
+import { useConnections, useClusterSnapshots } from '../../api/cluster.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 import { paletteEntries, type PaletteCommand, type PaletteEntry } from './paletteEntries.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
-import { takeTyped } from './openPalette.ts'
+import { takeInitialQuery } from './openPalette.ts'
 import { pressWhenShown } from './pageButtons.ts'
 import classes from './Palette.module.css'
 
 export function Palette({ connectionId }: { readonly connectionId: string | null }) {
-  const [typed, setTyped] = useState('')
+  const [query, setQuery] = useState('')
   const [isOpen, setOpen] = useState(false)
   const focused = useRef<Element | null>(null)
-  // The field gets the focus a moment after it opens: what is typed until then is meant for it
+  // The input gets the focus shortly after opening, so capture anything typed before then.
   useEffect(() => {
     if (!isOpen) return undefined
     const onKeyDown = (event: KeyboardEvent) => {
@@ -32,18 +32,18 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       if (!isLetter || event.target instanceof HTMLInputElement) return
       event.preventDefault()
       event.stopPropagation()
-      setTyped((now) => now + event.key)
+      setQuery((current) => current + event.key)
     }
     window.addEventListener('keydown', onKeyDown, true)
     return () => window.removeEventListener('keydown', onKeyDown, true)
   }, [isOpen])
   return (
     <Spotlight.Root
-      query={typed}
-      onQueryChange={setTyped}
+      query={query}
+      onQueryChange={setQuery}
       onSpotlightOpen={() => {
         focused.current = document.activeElement
-        setTyped(takeTyped())
+        setQuery(takeInitialQuery())
         setOpen(true)
       }}
       onSpotlightClose={() => setOpen(false)}
@@ -56,15 +56,15 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       overlayProps={{ blur: 0, color: 'var(--sd-overlay)', backgroundOpacity: 1 }}
       transitionProps={{ transition: 'pop', duration: 120 }}
       classNames={{ content: classes.content ?? '', search: classes.search ?? '' }}
-      attributes={{ content: { 'aria-label': 'Find anything, or do anything' } }}
+      attributes={{ content: { 'aria-label': 'Search or run a command' } }}
     >
       <Spotlight.Search
-        placeholder="Find anything, or do anything"
-        aria-label="Find anything, or do anything"
+        placeholder="Search or run a command"
+        aria-label="Search or run a command"
         leftSection={<IconSearch size={16} stroke={1.6} aria-hidden />}
       />
-      {/* The pictures of all clusters are followed only while somebody searches. */}
-      {isOpen && <Entries typed={typed} connectionId={connectionId} focused={focused} />}
+      {/* Subscribes to all clusters, so it is mounted only while the palette is open. */}
+      {isOpen && <Entries query={query} connectionId={connectionId} focused={focused} />}
       <Spotlight.Footer className={classes.foot ?? ''}>
         Try &quot;scale web&quot; or &quot;drain node1&quot;
       </Spotlight.Footer>
@@ -73,36 +73,34 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
 }
 
 interface EntriesProps {
-  readonly typed: string
+  readonly query: string
   readonly connectionId: string | null
-  /** What had the focus before the palette. */
+  /** The element that had the focus before the palette opened. */
   readonly focused: RefObject<Element | null>
 }
 
-function Entries({ typed, connectionId, focused }: EntriesProps) {
-  const pictures = useLivePictures()
+function Entries({ query, connectionId, focused }: EntriesProps) {
+  const states = useClusterSnapshots()
   const { list } = useConnections()
   const client = useClient()
-  const isAsked = connectionId !== null && typed !== ''
-  const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isAsked }).data
-  const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isAsked }).data
+  const isEnabled = connectionId !== null && query !== ''
+  const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
+  const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const entries = useMemo(
     () =>
       paletteEntries(
-        pictures,
+        states,
         (list ?? []).map((each) => each.connection),
-        typed,
+        query,
         connectionId,
         { secrets: objects?.secrets ?? [], configs: objects?.configs ?? [], volumes: volumes ?? [] },
       ),
-    [pictures, list, typed, connectionId, objects, volumes],
+    [states, list, query, connectionId, objects, volumes],
   )
-  useFirstSelected(typed)
+  useFirstSelected(query)
   return (
     <Spotlight.ActionsList className={classes.list ?? ''}>
-      {entries.length === 0 && (
-        <Spotlight.Empty>Nothing of that name in any connected cluster</Spotlight.Empty>
-      )}
+      {entries.length === 0 && <Spotlight.Empty>No matches in any connected cluster</Spotlight.Empty>}
       {entries.map((entry, index) => (
         <Fragment key={entry.id}>
           {entry.group !== entries[index - 1]?.group && <div className={classes.group}>{entry.group}</div>}
@@ -113,35 +111,35 @@ function Entries({ typed, connectionId, focused }: EntriesProps) {
   )
 }
 
-/** Spotlight marks the first entry before those of a new text are drawn; Enter takes what is marked. */
-function useFirstSelected(typed: string): void {
-  const last = useRef(typed)
+/** Spotlight selects the first entry before the new results render. Select it again, so that Enter works. */
+function useFirstSelected(query: string): void {
+  const last = useRef(query)
   useLayoutEffect(() => {
     const all = [...document.querySelectorAll('[role="dialog"] [data-action]')]
-    const isSame = last.current === typed && all.some((each) => each.hasAttribute('data-selected'))
-    last.current = typed
-    if (isSame || typed === '') return
+    const isSame = last.current === query && all.some((each) => each.hasAttribute('data-selected'))
+    last.current = query
+    if (isSame || query === '') return
     for (const each of all) each.removeAttribute('data-selected')
     all[0]?.setAttribute('data-selected', 'true')
   })
 }
 
 function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly entry: PaletteEntry }) {
-  const { deed, status, label, note, keys = [] } = entry
+  const { effect, status, label, note, keys = [] } = entry
   const navigate = useNavigate()
   const run = useCommands()
   const setup = useStartSetup()
   const openTerminal = useOpenTerminal()
-  const act = useAct(deed.kind === 'act' ? deed.connectionId : '')
+  const act = useActionDialog(effect.kind === 'act' ? effect.connectionId : '')
   const choose = () => {
-    // A dialog gives the focus back to where it was when it opened, and the palette is gone by then.
+    // Restore the focus first. Otherwise a dialog would later try to return it to the closed palette.
     if (focused.current instanceof HTMLElement) focused.current.focus({ preventScroll: true })
-    if (deed.kind === 'open' || deed.kind === 'press') void navigate(deed.to)
-    if (deed.kind === 'press') pressWhenShown(deed.to, deed.button)
-    else if (deed.kind === 'act') act(deed.action)
-    else if (deed.kind === 'terminal') openTerminal(deed.connectionId, deed.target)
-    else if (deed.kind === 'setUp') void setup.start(deed.connectionId ?? undefined)
-    else if (deed.kind === 'command') run(deed.command)
+    if (effect.kind === 'open' || effect.kind === 'press') void navigate(effect.to)
+    if (effect.kind === 'press') pressWhenShown(effect.to, effect.button)
+    else if (effect.kind === 'act') act(effect.action)
+    else if (effect.kind === 'terminal') openTerminal(effect.connectionId, effect.target)
+    else if (effect.kind === 'setUp') void setup.start(effect.connectionId ?? undefined)
+    else if (effect.kind === 'command') run(effect.command)
   }
   return (
     <Spotlight.Action onClick={choose} className={classes.action ?? ''} label={label}>
@@ -168,7 +166,7 @@ function useCommands(): (command: PaletteCommand) => void {
   }
   const commands: Readonly<Record<PaletteCommand, () => void>> = {
     add: () => dialogs.add(),
-    demo: () => void openDemo().catch(tellFailure),
+    demo: () => void openDemo().catch(notifyError),
     schemeAuto: () => setColorScheme('auto'),
     schemeLight: () => setColorScheme('light'),
     schemeDark: () => setColorScheme('dark'),

@@ -1,16 +1,15 @@
-// Opens the palette with something typed already.
 import { spotlight } from '@mantine/spotlight'
 
-let typed = ''
+let initialQuery = ''
 
 export function openPalette(text: string): void {
-  typed = text
+  initialQuery = text
   spotlight.open()
 }
 
-/** What it is to begin with, once. */
-export function takeTyped(): string {
-  const taken = typed
-  typed = ''
+/** Returns the text passed to `openPalette` and clears it. */
+export function takeInitialQuery(): string {
+  const taken = initialQuery
+  initialQuery = ''
   return taken
 }

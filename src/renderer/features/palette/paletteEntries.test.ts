@@ -1,11 +1,10 @@
-// The palette finds any object of any connected cluster, and what can be done with it.
 import { describe, expect, test } from 'vitest'
-import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
+import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
-import { paletteEntries, type PalettePicture } from './paletteEntries.ts'
+import { paletteEntries, type PaletteClusterState } from './paletteEntries.ts'
 
-const picture = (id: string, readOnly = false): PalettePicture => ({
-  ...applyChanges(emptyPicture, [
+const createState = (id: string, readOnly = false): PaletteClusterState => ({
+  ...applyChanges(emptySnapshot, [
     change({
       reset: true,
       services: [
@@ -18,80 +17,84 @@ const picture = (id: string, readOnly = false): PalettePicture => ({
   connection: connection({ id, name: id, readOnly }),
   problem: null,
 })
-const find = (typed: string, pictures = [picture('prod'), picture('lab')], at: string | null = 'lab') =>
+const find = (
+  query: string,
+  states = [createState('prod'), createState('lab')],
+  currentId: string | null = 'lab',
+) =>
   paletteEntries(
-    pictures,
-    pictures.map((each) => each.connection),
-    typed,
-    at,
+    states,
+    states.map((each) => each.connection),
+    query,
+    currentId,
   )
-const labels = (typed: string) => find(typed).map((entry) => `${entry.label} @${entry.note}`)
+const labels = (query: string) => find(query).map((entry) => `${entry.label} @${entry.note}`)
 
-describe('what is typed', () => {
-  test('finds services of every cluster, the exact name first, the cluster at hand first', () => {
+describe('the palette', () => {
+  test('finds services in all clusters, ranking the current cluster and exact names first', () => {
     expect(labels('api')).toEqual(['api @lab', 'shop_api @lab', 'api @prod', 'shop_api @prod'])
   })
 
-  test('begins a set-up: a new swarm, or machines for the one at hand that may be changed', () => {
-    const deeds = (typed: string, readOnly = false) =>
-      find(typed, [picture('lab', readOnly)]).map((entry) => entry.deed)
-    expect(deeds('new swarm')).toEqual([{ kind: 'setUp', connectionId: null }])
-    expect(deeds('add machines')).toEqual([{ kind: 'setUp', connectionId: 'lab' }])
-    expect(deeds('add machines', true)).toEqual([])
+  test('offers to set up a swarm, and to add nodes unless the cluster is read-only', () => {
+    const effects = (query: string, readOnly = false) =>
+      find(query, [createState('lab', readOnly)]).map((entry) => entry.effect)
+    expect(effects('new swarm')).toEqual([{ kind: 'setUp', connectionId: null }])
+    expect(effects('add machines')).toEqual([{ kind: 'setUp', connectionId: 'lab' }])
+    expect(effects('add machines', true)).toEqual([])
   })
 
-  test('offers a token for some stacks only what it may do', () => {
-    const own = [{ ...picture('lab'), connection: connection({ id: 'lab', stacks: ['shop'] }) }]
-    expect(find('restart shop', own).map(({ label }) => label)).toEqual(['Restart shop_api…'])
-    for (const typed of ['drain node7', 'terminal node7', 'node7', 'new volume', 'free space'])
-      expect([typed, find(typed, own)]).toEqual([typed, []])
+  test('offers a stack-scoped token only the entries that it can use', () => {
+    const scoped = [{ ...createState('lab'), connection: connection({ id: 'lab', stacks: ['shop'] }) }]
+    expect(find('restart shop', scoped).map(({ label }) => label)).toEqual(['Restart shop_api…'])
+    for (const query of ['drain node7', 'terminal node7', 'node7', 'new volume', 'free space'])
+      expect([query, find(query, scoped)]).toEqual([query, []])
   })
 
-  test('finds nodes, stacks and places', () => {
+  test('finds nodes, stacks and pages', () => {
     expect(labels('node7')).toEqual(['node7 @lab', 'node7 @prod'])
     expect(labels('shop')).toContain('shop @lab')
     expect(labels('services')).toContain('Services @lab')
   })
 
-  test('that begins with a verb offers the action on what the rest finds', () => {
+  test('treats a leading verb as an action on the rest of the query', () => {
     const [first] = find('sca shop')
     expect(first).toMatchObject({
       label: 'Scale shop_api…',
-      deed: { kind: 'act', connectionId: 'lab', action: { kind: 'service.scale', replicas: 2, from: 2 } },
+      effect: { kind: 'act', connectionId: 'lab', action: { kind: 'service.scale', replicas: 2, from: 2 } },
     })
     expect(labels('drain node')[0]).toBe('Drain node7… @lab')
   })
 
   test('offers to run a command, but not on a read-only connection', () => {
-    const deeds = (readOnly: boolean) =>
-      find('run command shop', [picture('lab', readOnly)]).map(({ deed }) => deed)
-    expect(deeds(false)).toMatchObject([{ action: { kind: 'service.exec', service: 'shop_api' } }])
-    expect(deeds(true)).toEqual([])
+    const effects = (readOnly: boolean) =>
+      find('run command shop', [createState('lab', readOnly)]).map(({ effect }) => effect)
+    expect(effects(false)).toMatchObject([{ action: { kind: 'service.exec', service: 'shop_api' } }])
+    expect(effects(true)).toEqual([])
   })
 
-  test('leads to logs, the exact name first, also where nothing may be changed', () => {
-    const lab = [picture('lab', true)]
+  test('offers logs on a read-only connection, with the exact name first', () => {
+    const lab = [createState('lab', true)]
     expect(find('logs shop', lab).map(({ label }) => label)).toEqual(['Logs of shop', 'Logs of shop_api'])
-    expect(find('logs node7', lab)[0]?.deed).toMatchObject({ to: expect.stringContaining('logs') })
+    expect(find('logs node7', lab)[0]?.effect).toMatchObject({ to: expect.stringContaining('logs') })
   })
 
-  test('offers terminals on nodes, but not where nothing may be changed', () => {
-    const deeds = (readOnly: boolean) =>
-      find('terminal node7', [picture('lab', readOnly)]).map(({ deed }) => deed)
-    expect(deeds(false)).toEqual([
+  test('offers node terminals, but not on a read-only connection', () => {
+    const effects = (readOnly: boolean) =>
+      find('terminal node7', [createState('lab', readOnly)]).map(({ effect }) => effect)
+    expect(effects(false)).toEqual([
       { kind: 'terminal', connectionId: 'lab', target: { kind: 'node', id: 'labn' } },
     ])
-    expect(deeds(true)).toEqual([])
+    expect(effects(true)).toEqual([])
   })
 
-  test('offers a rollback only where there is something to roll back to', () => {
+  test('offers a rollback only if there is a previous version', () => {
     expect(labels('roll').filter((label) => label.startsWith('Roll'))).toEqual([
       'Roll back api… @lab',
       'Roll back api… @prod',
     ])
   })
 
-  test('offers what can be done to a swarm as such', () => {
+  test('offers swarm-wide actions', () => {
     expect(find('rotate token').map((entry) => entry.label)).toEqual([
       'Rotate the worker token…',
       'Rotate the manager token…',
@@ -100,9 +103,9 @@ describe('what is typed', () => {
     ])
     expect(find('leave')[0]).toMatchObject({
       label: 'Leave the swarm…',
-      deed: { connectionId: 'lab', action: { kind: 'swarm.leave', force: true } },
+      effect: { connectionId: 'lab', action: { kind: 'swarm.leave', force: true } },
     })
-    expect(find('back up').map(({ deed }) => deed)).toContainEqual({ kind: 'open', to: '/c/lab/cluster' })
+    expect(find('back up').map(({ effect }) => effect)).toContainEqual({ kind: 'open', to: '/c/lab/cluster' })
   })
 
   test.each([
@@ -117,32 +120,32 @@ describe('what is typed', () => {
     ['shp api', 'shop_api'],
     ['cpu of shop_api', 'Metrics of shop_api'],
     ['topolgy', 'Topology'],
-  ])('is understood in other words: %s', (typed, label) => {
-    expect(find(typed)[0]?.label).toBe(label)
+  ])('handles synonyms, typos and word order: %s', (query, label) => {
+    expect(find(query)[0]?.label).toBe(label)
   })
 
-  test('names the keys that do the same', () => {
+  test('shows the equivalent shortcuts', () => {
     expect(find('restart api')[0]?.keys).toEqual(['R'])
     expect(find('settings').find(({ label }) => label === 'Settings')?.keys).toEqual(['Ctrl', ','])
   })
 
-  test('may say the number of replicas', () => {
+  test('accepts a replica count', () => {
     expect(find('scale api to 5')[0]).toMatchObject({
       label: 'Scale api…',
-      deed: { action: { kind: 'service.scale', service: 'api', replicas: 5, from: 2 } },
+      effect: { action: { kind: 'service.scale', service: 'api', replicas: 5, from: 2 } },
     })
   })
 
   test('offers no action on a read-only connection', () => {
-    expect(find('restart api', [picture('lab', true)]).filter((entry) => entry.deed.kind === 'act')).toEqual(
-      [],
-    )
+    expect(
+      find('restart api', [createState('lab', true)]).filter((entry) => entry.effect.kind === 'act'),
+    ).toEqual([])
   })
 })
 
 describe('finds', () => {
-  const busy: PalettePicture = {
-    ...applyChanges(emptyPicture, [
+  const busy: PaletteClusterState = {
+    ...applyChanges(emptySnapshot, [
       change({
         reset: true,
         services: [
@@ -162,14 +165,14 @@ describe('finds', () => {
     problem: null,
   }
   const others = { secrets: ['db-password'], configs: ['db.conf'], volumes: ['pgdata'] }
-  const first = (typed: string) => {
-    const [entry] = paletteEntries([busy], [busy.connection], typed, 'lab', others)
+  const first = (query: string) => {
+    const [entry] = paletteEntries([busy], [busy.connection], query, 'lab', others)
     return `${entry?.group}: ${entry?.label} @${entry?.note}`
   }
   test.each([
-    ['alerts', 'Places: Alerts @lab'],
+    ['alerts', 'Pages: Alerts @lab'],
     ['alertm', 'Services: alertmanager @lab'],
-    ['nodes', 'Places: Nodes @lab'],
+    ['nodes', 'Pages: Nodes @lab'],
     ['postgres', 'Services: nodes-exporter @image postgres:16 · lab'],
     ['9093', 'Services: alertmanager @port 9093 · lab'],
     ['traefik.enable', 'Services: alertmanager @label traefik.enable=true · lab'],
@@ -177,11 +180,11 @@ describe('finds', () => {
     ['db-pass', 'Secrets: db-password @lab'],
     ['db.conf', 'Configs: db.conf @lab'],
     ['pgdata', 'Volumes: pgdata @lab'],
-    ['storage', 'Places: Storage @lab'],
-  ])('%s', (typed, found) => expect(first(typed)).toBe(found))
+    ['storage', 'Pages: Storage @lab'],
+  ])('%s', (query, found) => expect(first(query)).toBe(found))
 })
 
-test('with nothing typed it offers places, clusters and commands, not a thousand services', () => {
+test('an empty query lists only pages, clusters and commands', () => {
   const groups = new Set(find('').map((entry) => entry.group))
-  expect([...groups]).toEqual(['Places', 'Clusters', 'Swarmdeck'])
+  expect([...groups]).toEqual(['Pages', 'Clusters', 'Swarmdeck'])
 })

@@ -1,4 +1,4 @@
-// Who may use the browser host, and with which role. Whoever is no admin sees only themselves.
+// Lists who can use the browser host, and in which role. Non-admins see only themselves.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
@@ -17,13 +17,13 @@ import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
-import { formatDay, roleNames } from './roleWords.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
 
 export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
   const people = useQuery(peopleQuery(useClient()))
-  const blocked = useProgramBlock()
+  const blocked = useGlobalRoleBlock()
   return (
     <Panel
       title="People and tokens"
@@ -42,7 +42,7 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
         </DisabledReason>
       }
     >
-      {people.isPending && <LoadingRows label="Reading the tokens" rows={2} />}
+      {people.isPending && <LoadingRows label="Loading tokens" rows={2} />}
       {people.isError && (
         <ErrorNotice error={errorData(people.error)} onRetry={() => void people.refetch()} />
       )}
@@ -53,8 +53,8 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
           </div>
           <p className={classes.foot}>
             {people.data.length === 1 && blocked === null && 'Give everyone a token of their own. '}
-            Whoever has SSH or Docker access to a manager is root there anyway. So is an operator, who can
-            start containers that use the disks of nodes.
+            Anyone with SSH or Docker access to a manager has root access to it, whatever their role. So do
+            operators, because they can start containers that mount a node’s disks.
           </p>
         </>
       )}
@@ -64,11 +64,11 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
 
 function PeopleTable({ people }: { readonly people: readonly Person[] }) {
   const now = useNow()
-  const isForgotten = ({ expiresAt, lastUsedAt, createdAt }: Person) =>
-    expiresAt === null && now - Date.parse(lastUsedAt ?? createdAt ?? '') > unusedMs
+  const isUnused = ({ expiresAt, lastUsedAt, createdAt }: Person) =>
+    expiresAt === null && now - Date.parse(lastUsedAt ?? createdAt ?? '') > UNUSED_AFTER_MS
   const revoke = (person: Person) =>
     openDialog(`Revoke the token of ${person.name}?`, ({ close }) => (
-      <Revoke person={person} onClose={close} />
+      <RevokeForm person={person} onClose={close} />
     ))
   return (
     <SimpleTable
@@ -76,7 +76,7 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
       rowId={(person) => person.id}
       muted
       className={classes.table}
-      rowProps={(person) => ({ 'data-warn': isForgotten(person) || undefined })}
+      rowProps={(person) => ({ 'data-warn': isUnused(person) || undefined })}
       columns={[
         {
           label: 'Name',
@@ -84,14 +84,14 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
           render: (person) => (
             <>
               {person.name}
-              {isForgotten(person) && (
+              {isUnused(person) && (
                 <span className={classes.warning}>Not used for over 90 d, and it never expires.</span>
               )}
             </>
           ),
         },
         { label: 'Role', render: (person) => roleNames[person.role] },
-        { label: 'May use', render: (person) => <Reach {...person} /> },
+        { label: 'Access', render: (person) => <AccessSummary {...person} /> },
         {
           label: 'Last used',
           render: (person) =>
@@ -119,7 +119,7 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
             person.isYou ? (
               <span className={classes.faint}>you</span>
             ) : person.isStart ? (
-              <span className={classes.faint}>token of the start</span>
+              <span className={classes.faint}>startup token</span>
             ) : (
               <Button
                 variant="subtle"
@@ -136,18 +136,18 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
   )
 }
 
-const unusedMs = 90 * 24 * 3_600_000
+const UNUSED_AFTER_MS = 90 * 24 * 3_600_000
 
-/** As in `prod-eu, staging` or `shop, edge on prod-eu`. */
-function Reach({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
+/** For example `prod-eu, staging` or `shop, edge on prod-eu`. */
+function AccessSummary({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
   const { list } = useConnections()
-  const on = stacks === null ? '' : `${stacks.join(', ')} on `
-  if (clusters === null) return role === 'admin' ? 'all clusters and settings' : `${on}all clusters`
+  const stackPrefix = stacks === null ? '' : `${stacks.join(', ')} on `
+  if (clusters === null) return role === 'admin' ? 'all clusters and settings' : `${stackPrefix}all clusters`
   const names = (list ?? []).flatMap(({ connection: { id, name } }) => (clusters.includes(id) ? name : []))
-  return names.length === 0 ? 'no cluster that is still here' : on + names.join(', ')
+  return names.length === 0 ? 'only removed clusters' : stackPrefix + names.join(', ')
 }
 
-function Revoke({ person, onClose }: { readonly person: Person; readonly onClose: () => void }) {
+function RevokeForm({ person, onClose }: { readonly person: Person; readonly onClose: () => void }) {
   const client = useClient()
   const cache = useQueryClient()
   const revoke = useMutation({
@@ -167,7 +167,11 @@ function Revoke({ person, onClose }: { readonly person: Person; readonly onClose
   return (
     <ConfirmForm
       consequences={[
-        { tone: 'bad', text: `${name} is locked out at once.`, detail: 'Open pages and requests end.' },
+        {
+          tone: 'bad',
+          text: `${name} loses access immediately.`,
+          detail: 'Open pages and requests are disconnected.',
+        },
         ...(rules.length === 0
           ? []
           : [

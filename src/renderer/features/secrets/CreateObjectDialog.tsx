@@ -1,4 +1,3 @@
-// Creates a secret or config: its name, what it holds, its labels.
 import { Button, Collapse, Switch, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
@@ -10,14 +9,14 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { labelErrors, labelsOf } from '../nodes/labelPairs.ts'
 import { ValueField } from './ValueField.tsx'
-import { emptyValue, readValue } from './valueForm.ts'
+import { emptyValue, parseValue } from './valueForm.ts'
 import classes from './Secrets.module.css'
 
 export interface CreateObjectDialogProps {
   readonly connectionId: string
   readonly kind: ObjectKind
   readonly control: DialogControl
-  /** Filled in at first, as where something waits for it. */
+  /** Prefills the name, for example when a stack needs an object that does not exist yet. */
   readonly name?: string | undefined
   readonly onCreated?: (() => void) | undefined
 }
@@ -29,28 +28,28 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
   const form = useFormState({
     initial: { ...emptyValue, name: props.name ?? '', pairs: noLabels, template: false },
     validate: ({ name, pairs, template, ...value }) => {
-      const given = readValue(kind, value)
-      const content = 'data' in given && {
-        data: given.data,
-        ...(given.driver !== undefined && { driver: given.driver }),
+      const parsed = parseValue(kind, value)
+      const content = 'data' in parsed && {
+        data: parsed.data,
+        ...(parsed.driver !== undefined && { driver: parsed.driver }),
       }
       return validateAction({ kind: `${kind}.create`, name, labels: labelsOf(pairs), template, ...content })
     },
   })
   const { name, pairs, source } = form.values
-  const given = readValue(kind, form.values)
+  const parsed = parseValue(kind, form.values)
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in given && given.keptAs }}
+      masked={{ data: 'data' in parsed && parsed.keptAs }}
       onClose={control.close}
       onAccepted={() => {
         control.close()
         onCreated?.()
       }}
       confirm={`Create ${kind}`}
-      isReady={'data' in given && Object.keys(labelErrors(pairs)).length === 0}
+      isReady={'data' in parsed && Object.keys(labelErrors(pairs)).length === 0}
     >
       {({ refusal }) => (
         <>
@@ -59,7 +58,7 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
             description={
               source === 'driver'
                 ? 'It cannot be changed later.'
-                : `It cannot be changed later; a rotation makes ${name || 'name'}_v2.`
+                : `It cannot be changed later. Rotating it creates ${name || 'name'}_v2.`
             }
             {...form.text('name')}
             error={
@@ -73,8 +72,8 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
           <ValueField
             kind={kind}
             form={form.values}
-            read={given}
-            mayHaveDriver={kind === 'secret'}
+            parsed={parsed}
+            allowDriver={kind === 'secret'}
             onChange={form.set}
           />
           <div>
@@ -91,8 +90,8 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
                 errors={labelErrors(pairs)}
               />
               <Switch
-                label="Fill in Go templates at the task"
-                description="As in {{ .Node.Hostname }} or {{ env “NAME” }}."
+                label="Expand Go templates for each task"
+                description="For example, {{ .Node.Hostname }} or {{ env “NAME” }}."
                 {...form.checkbox('template')}
               />
             </div>

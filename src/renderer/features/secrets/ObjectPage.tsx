@@ -1,4 +1,4 @@
-// One secret or config: who uses it and where, its versions, its labels, and for a config what it holds.
+// The detail page for a secret or config.
 import { Button } from '@mantine/core'
 import { IconRotate2, IconTrash } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -8,7 +8,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -17,12 +17,12 @@ import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { labelErrors, labelsOf, sameLabels } from '../nodes/labelPairs.ts'
 import { useLabelEdit } from '../nodes/useLabelEdit.ts'
@@ -31,15 +31,15 @@ import classes from './Secrets.module.css'
 import { addressOf } from './objectColumns.tsx'
 import {
   isUsed,
-  rotationUnfit,
+  getRotateDisabledReason,
   servicesOf,
   type ObjectRow,
-  modeWord,
+  formatFileMode,
   objectRows,
-  removalOf,
-  removalUnfit,
-  versionWord,
-} from './objectWords.ts'
+  toRemoveAction,
+  getRemoveDisabledReason,
+  formatVersion,
+} from './objectRows.ts'
 import { openRotate } from './openDialogs.tsx'
 import { useObjects } from './useObjects.ts'
 
@@ -54,9 +54,9 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
     () => objectRows(objects ?? []).find(({ object }) => object.kind === kind && object.name === name),
     [objects, kind, name],
   )
-  if (row !== undefined) return <Found key={row.object.id} connectionId={connection.id} row={row} />
+  if (row !== undefined) return <ObjectDetail key={row.object.id} connectionId={connection.id} row={row} />
   if (objects === null) {
-    return <DetailPage loading={`Reading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
+    return <DetailPage loading={`Loading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
   }
   return (
     <NotFound
@@ -64,27 +64,27 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
       reference={name}
       list={{ to: address.secrets(connection.id), name: 'secrets and configs' }}
     >
-      It may have been removed or rotated away meanwhile, or the address is mistyped.
+      It may have been removed or replaced by a rotation, or the URL may be wrong.
     </NotFound>
   )
 }
 
-function Found({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
+function ObjectDetail({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
   const { object, versions } = row
   const blocked = useBlocked()
   const used = isUsed(object)
-  const which = versionWord(row)
+  const versionLabel = formatVersion(row)
   return (
     <DetailPage
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Secrets & configs', to: address.secrets(connectionId) }}
           title={object.name}
           pill={<Pill status={used ? 'ok' : 'idle'}>{used ? 'In use' : 'Unused'}</Pill>}
-          note={[object.kind, which].filter(Boolean).join(', ')}
+          note={[object.kind, versionLabel].filter(Boolean).join(', ')}
           actions={
             <>
-              <DisabledReason reason={blocked ?? rotationUnfit(object)}>
+              <DisabledReason reason={blocked ?? getRotateDisabledReason(object)}>
                 <Button
                   variant="default"
                   leftSection={<IconRotate2 size={15} stroke={1.6} aria-hidden />}
@@ -94,10 +94,10 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
                 </Button>
               </DisabledReason>
               <ActionButton
-                action={removalOf([object]) ?? []}
+                action={toRemoveAction([object]) ?? []}
                 icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
                 color="red"
-                unfit={removalUnfit([object])}
+                disabledReason={getRemoveDisabledReason([object])}
               >
                 Remove…
               </ActionButton>
@@ -120,7 +120,7 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
               ),
           },
           {
-            label: 'Kept by',
+            label: 'Stored by',
             value: object.driver ?? (object.kind === 'secret' ? 'the swarm, encrypted' : 'the swarm'),
           },
           { label: 'Templates', value: object.templating ?? 'none' },
@@ -128,7 +128,7 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
         ]}
       />
       <DetailBody>
-        <Users connectionId={connectionId} row={row} />
+        <UsedBy connectionId={connectionId} row={row} />
         {versions.length > 1 && <ObjectVersions connectionId={connectionId} row={row} />}
         {object.kind === 'config' && <ConfigContent connectionId={connectionId} config={object} />}
         <ObjectLabels object={object} />
@@ -138,12 +138,12 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
   )
 }
 
-interface PartProps {
+interface SectionProps {
   readonly connectionId: string
   readonly row: ObjectRow
 }
 
-function Users({ connectionId, row: { object } }: PartProps) {
+function UsedBy({ connectionId, row: { object } }: SectionProps) {
   return (
     <Panel title="Used by" count={object.users.length} flush>
       <SimpleTable
@@ -151,36 +151,36 @@ function Users({ connectionId, row: { object } }: PartProps) {
         rows={object.users}
         rowId={(user) => `${user.serviceId} ${user.target}`}
         overflow="break"
-        empty={`No service uses it. Give it to one with docker service update --${object.kind}-add ${object.name}, or name it in a stack file.`}
+        empty={`No service uses it. Add it to a service with docker service update --${object.kind}-add ${object.name}, or reference it in a stack file.`}
         columns={[
           {
             label: 'Service',
             render: (user) => <Link to={address.service(connectionId, user.service)}>{user.service}</Link>,
           },
-          { label: 'In the container', mono: true, render: (user) => pathInContainer(object.kind, user) },
+          { label: 'Container path', mono: true, render: (user) => pathInContainer(object.kind, user) },
           {
             label: 'Owner',
             mono: true,
             render: (user) => (user.mode === null ? '' : `${user.uid || 0}:${user.gid || 0}`),
           },
-          { label: 'Mode', mono: true, render: (user) => modeWord(user.mode) },
+          { label: 'Mode', mono: true, render: (user) => formatFileMode(user.mode) },
         ]}
       />
     </Panel>
   )
 }
 
-// Edits the labels of a secret or config, which are all that can be changed of one.
+// Labels are the only editable part of a secret or config.
 
 function ObjectLabels({ object }: { readonly object: SwarmObject }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const { pairs, from, edited, change, discard } = useLabelEdit(object.labels)
   const errors = labelErrors(pairs)
   const labels = labelsOf(pairs)
   const isSame = sameLabels(labels, from)
-  const isWrong = Object.keys(errors).length > 0
-  const unfit = isWrong ? 'A label is not right yet' : isSame ? 'Nothing is changed yet' : null
+  const hasErrors = Object.keys(errors).length > 0
+  const disabledReason = hasErrors ? 'Fix the invalid labels first' : isSame ? 'No changes to save' : null
   const save = () => {
     act(
       object.kind === 'secret'
@@ -198,7 +198,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
         disabled={blocked !== null}
       />
       <div className={classes.buttons}>
-        <DisabledReason reason={blocked ?? unfit}>
+        <DisabledReason reason={blocked ?? disabledReason}>
           <Button variant="default" onClick={save}>
             Save labels…
           </Button>
@@ -214,8 +214,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   )
 }
 
-// The versions of a secret or config: who uses which, and moving every service to one of them, as after a rotation that was
-// cut short.
+// Lists all versions and offers to move every service to one of them, such as after an interrupted rotation.
 
 export interface ObjectVersionsProps {
   readonly connectionId: string
@@ -229,9 +228,9 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
     <Panel title="Versions" count={versions.length} flush>
       {used.length > 1 && (
         <p className={classes.split}>
-          <StatusWord status="warn">Services use {used.length} different versions.</StatusWord> A rotation was
-          cut short, or somebody changed a service. Move all of them to one version to end that, unless it is
-          meant so.
+          <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation
+          was interrupted, or someone changed a service. Unless this is intentional, move all services to one
+          version.
         </p>
       )}
       <SimpleTable
@@ -255,7 +254,7 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
             align: 'right',
             render: (each) =>
               used.some((other) => other !== each) && (
-                <DisabledReason reason={blocked ?? rotationUnfit(each)}>
+                <DisabledReason reason={blocked ?? getRotateDisabledReason(each)}>
                   <Button
                     size="xs"
                     variant="default"

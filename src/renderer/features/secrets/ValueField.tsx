@@ -1,4 +1,4 @@
-// Where the value of a secret or config comes from: typed, a file, made at random, a plugin, or a version that is there.
+// Input for the value of a secret or config: text, a file, a random value, a plugin or an existing version.
 import {
   Button,
   FileInput,
@@ -13,12 +13,12 @@ import {
 import { useState } from 'react'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { formatBytes } from '../../ui/format.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import {
-  mostKib,
+  SIZE_LIMIT_KIB,
   readFileValue,
-  withoutLineEnd,
-  type ReadValue,
+  trimTrailingNewline,
+  type ParsedValue,
   type ValueForm,
   type ValueSource,
 } from './valueForm.ts'
@@ -27,56 +27,56 @@ import classes from './Secrets.module.css'
 export interface ValueFieldProps {
   readonly kind: ObjectKind
   readonly form: ValueForm
-  readonly read: ReadValue
-  readonly onChange: (part: Partial<ValueForm>) => void
+  readonly parsed: ParsedValue
+  readonly onChange: (patch: Partial<ValueForm>) => void
   /** Versions to choose from instead of a new value. */
   readonly versions?: readonly SwarmObject[]
-  /** Whether a plugin may keep the value, as for a new secret. */
-  readonly mayHaveDriver?: boolean
+  /** Offers a secret driver plugin as a source. Applies only to new secrets. */
+  readonly allowDriver?: boolean
 }
 
-const words: Readonly<Record<ValueSource, string>> = {
+const sourceLabels: Readonly<Record<ValueSource, string>> = {
   text: 'Text',
   file: 'File',
   generated: 'Random',
   driver: 'Plugin',
-  version: 'A version that is there',
+  version: 'Existing version',
 }
 const alphabets = [
   { value: 'letters', label: 'Letters and digits' },
   { value: 'hex', label: 'Hexadecimal' },
-  { value: 'printable', label: 'Letters, digits, signs' },
+  { value: 'printable', label: 'Letters, digits and symbols' },
 ] as const
 
 export function ValueField({
   kind,
   form,
-  read,
+  parsed,
   onChange,
   versions = [],
-  mayHaveDriver = false,
+  allowDriver = false,
 }: ValueFieldProps) {
   const [isShown, setShown] = useState(false)
-  const [unread, setUnread] = useState<string | null>(null)
+  const [fileError, setFileError] = useState<string | null>(null)
   const sources: readonly ValueSource[] = [
     'text',
     'file',
     ...(kind === 'secret' ? (['generated'] as const) : []),
-    ...(mayHaveDriver ? (['driver'] as const) : []),
+    ...(allowDriver ? (['driver'] as const) : []),
     ...(versions.length > 0 ? (['version'] as const) : []),
   ]
-  const error = 'error' in read && !read.isEmpty ? read.error : undefined
-  const limit = `Less than ${mostKib[kind]} KiB${kind === 'config' ? '; 500 KiB before Engine 23' : ''}.`
-  const trimmed = kind === 'secret' ? withoutLineEnd(form) : null
+  const error = 'error' in parsed && !parsed.isEmpty ? parsed.error : undefined
+  const limit = `Must be under ${SIZE_LIMIT_KIB[kind]} KiB${kind === 'config' ? ' (500 KiB before Docker Engine 23)' : ''}.`
+  const trimmed = kind === 'secret' ? trimTrailingNewline(form) : null
   const choose = (file: File | null) => {
-    setUnread(null)
+    setFileError(null)
     if (file === null) return onChange({ file: null })
-    // What is far too large is not even read.
-    if (file.size > mostKib[kind] * 1024 * 4)
+    // Do not read a file that is far over the limit.
+    if (file.size > SIZE_LIMIT_KIB[kind] * 1024 * 4)
       return onChange({ file: { name: file.name, bytes: file.size, base64: '' } })
     readFileValue(file).then(
       (chosen) => onChange({ file: chosen }),
-      () => setUnread(`${file.name} could not be read.`),
+      () => setFileError(`${file.name} could not be read.`),
     )
   }
   return (
@@ -84,17 +84,17 @@ export function ValueField({
       <Input.Wrapper label="Value" labelElement="div">
         <SegmentedControl
           fullWidth
-          aria-label="Where the value comes from"
+          aria-label="Value source"
           value={form.source}
           onChange={(value) => onChange({ source: sources.find((each) => each === value) ?? 'text' })}
-          data={sources.map((value) => ({ value, label: words[value] }))}
+          data={sources.map((value) => ({ value, label: sourceLabels[value] }))}
         />
       </Input.Wrapper>
       {form.source === 'text' && (
         <>
           <Textarea
             aria-label="Value"
-            description={`${limit} Taken as it stands, with its last line break.`}
+            description={`${limit} Stored exactly as entered, including any trailing line break.`}
             className={`${classes.value} ${kind === 'secret' && !isShown ? classes.covered : ''}`}
             autosize
             minRows={3}
@@ -108,7 +108,7 @@ export function ValueField({
           />
           {kind === 'secret' && (
             <Switch
-              label="Show it"
+              label="Show value"
               checked={isShown}
               onChange={(event) => setShown(event.currentTarget.checked)}
             />
@@ -121,15 +121,15 @@ export function ValueField({
           description={form.file === null ? limit : `${form.file.name}, ${formatBytes(form.file.bytes)}.`}
           placeholder="Choose a file…"
           onChange={choose}
-          error={unread ?? error}
+          error={fileError ?? error}
           clearable
-          clearButtonProps={{ 'aria-label': 'Take the file out' }}
+          clearButtonProps={{ 'aria-label': 'Clear file' }}
         />
       )}
       {trimmed !== null && (
         <p className={classes.lineEnd} role="status">
-          <StatusWord status="warn">It ends with a line break.</StatusWord>
-          <span>Most programs take that for part of the password.</span>
+          <StatusLabel status="warn">The value ends with a line break.</StatusLabel>
+          <span>Most programs treat it as part of the password.</span>
           <Button size="compact-xs" variant="default" onClick={() => onChange(trimmed)}>
             Remove the line break
           </Button>
@@ -158,7 +158,7 @@ export function ValueField({
       {form.source === 'driver' && (
         <TextInput
           label="Secret driver"
-          description="A plugin that every manager has, as in vault:latest. It is asked for the value by the secret’s name and labels."
+          description="A plugin installed on every manager, such as vault:latest. It looks up the value by the secret’s name and labels."
           value={form.driver}
           onChange={(event) => onChange({ driver: event.currentTarget.value })}
           error={error}
@@ -170,7 +170,7 @@ export function ValueField({
       {form.source === 'version' && (
         <Select
           label="Version"
-          description="To finish a rotation that was cut short, or to go back."
+          description="Use this to finish an interrupted rotation or to revert to an older version."
           data={versions.map(({ name }) => name)}
           value={form.version === '' ? null : form.version}
           allowDeselect={false}

@@ -7,18 +7,17 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { CreateObjectDialog, type CreateObjectDialogProps } from './CreateObjectDialog.tsx'
 import { ValueField } from './ValueField.tsx'
-import { emptyValue, readValue, type ValueForm } from './valueForm.ts'
+import { emptyValue, parseValue, type ValueForm } from './valueForm.ts'
 
 export const openCreate = (
   connectionId: string,
   kind: ObjectKind,
-  wanted: Pick<CreateObjectDialogProps, 'name' | 'onCreated'> = {},
+  options: Pick<CreateObjectDialogProps, 'name' | 'onCreated'> = {},
 ): void =>
   openDialog(`Create ${kind}`, (control) => (
-    <CreateObjectDialog connectionId={connectionId} kind={kind} control={control} {...wanted} />
+    <CreateObjectDialog connectionId={connectionId} kind={kind} control={control} {...options} />
   ))
 
-/** @param versions all of it, newest first. @param to the one to move every service to, instead of making another */
 export const openRotate = (
   connectionId: string,
   object: SwarmObject,
@@ -39,14 +38,12 @@ export const openRotate = (
     560,
   )
 
-// Rotates a secret or config: the new value, how many old versions stay, and who moves, before anything is done.
-
 interface RotateDialogProps {
   readonly connectionId: string
   readonly object: SwarmObject
-  /** All of it, newest first. */
+  /** Newest first. */
   readonly versions: readonly SwarmObject[]
-  /** The one that is there and that every service is to use; a new one is made where left out. */
+  /** An existing version to move every service to. If omitted, a new version is created. */
   readonly to?: SwarmObject | undefined
   readonly control: DialogControl
 }
@@ -62,21 +59,21 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
   const form = useFormState({
     initial,
     validate: ({ keep, ...value }) => {
-      const given = readValue(kind, value)
+      const parsed = parseValue(kind, value)
       return validateAction({
         kind: `${kind}.rotate`,
         [kind]: name,
         keep: keep === '' ? null : Number(keep),
-        data: 'data' in given ? given.data : null,
+        data: 'data' in parsed ? parsed.data : null,
       })
     },
   })
-  const given = readValue(kind, form.values)
+  const parsed = parseValue(kind, form.values)
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in given && given.keptAs }}
+      masked={{ data: 'data' in parsed && parsed.keptAs }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={`Rotate ${object.base}`}
@@ -85,15 +82,15 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
       <ValueField
         kind={kind}
         form={form.values}
-        read={given}
+        parsed={parsed}
         versions={versions.length > 1 ? versions : []}
         onChange={form.set}
       />
       <NumberInput
         label="Old versions to keep"
-        description="The newest of them, to go back to. What is older is removed once no service uses it."
+        description="The most recent versions are kept for rollbacks. Older ones are removed once no service uses them."
         {...form.field('keep')}
-        error={form.errors['keep'] && 'Between 0 and 50.'}
+        error={form.errors['keep'] && 'Enter a number from 0 to 50.'}
         min={0}
         max={50}
         clampBehavior="none"

@@ -1,4 +1,4 @@
-// Nodes against rules: passes are thin checks, failures pills, amber where the node fails nothing else.
+// A table of nodes and placement rules. A failure is amber if it is the only rule that the node fails.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'
@@ -8,18 +8,18 @@ import { formatPlural } from '../../ui/format.ts'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceReason.module.css'
 
-/** The nearest nodes tell why; a hundred that fail the same rule do not tell more. */
-const mostRows = 12
+/** The closest matches are listed first. More nodes that fail the same rules would add no information. */
+const MAX_ROWS = 12
 
 export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
   const { connection } = useCluster()
   const { rules, rows } = table
-  const left = rows.length - mostRows
+  const hiddenCount = rows.length - MAX_ROWS
   return (
     <div className={classes.scroll}>
       <SimpleTable
         label="Nodes and the rules they fail"
-        rows={rows.slice(0, mostRows)}
+        rows={rows.slice(0, MAX_ROWS)}
         rowId={({ node }) => node.id}
         overflow="nowrap"
         muted
@@ -52,8 +52,10 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
           },
         ]}
       />
-      {left > 0 && (
-        <p className={classes.more}>{formatPlural(left, 'more node')} fail as many rules or more</p>
+      {hiddenCount > 0 && (
+        <p className={classes.more}>
+          {formatPlural(hiddenCount, 'more node')} with at least as many failed rules
+        </p>
       )}
     </div>
   )

@@ -1,4 +1,4 @@
-// The published ports of services; those that a browser can open are links to a node.
+// Lists published ports. Ports that a browser can open are rendered as links to a node.
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
 import type { PublishedPort, Service } from '../../../shared/model/service.ts'
@@ -6,15 +6,15 @@ import { portAddress } from '../../../shared/network/portAddress.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
-import { portSentence } from './serviceWords.ts'
+import { describePort } from './serviceHelpers.ts'
 
 export interface PortLinksProps {
   readonly services: readonly Pick<Service, 'id' | 'name' | 'ports'>[]
-  /** What stands before each port, where there are several services. */
+  /** Returns a prefix for each port, for lists that cover several services. */
   readonly nameOf?: (service: Pick<Service, 'name'>) => string
 }
 
-const most = 6
+const MAX_PORTS = 6
 
 export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
@@ -24,18 +24,18 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
-    // Nobody is at the made-up addresses of a demo.
+    // The demo's addresses are fictional, so they get no links.
     const at = (port: PublishedPort) => (connection.demo ? null : portAddress(port, nodes, runsOn))
     return service.ports.map((port) => ({ service, running, port, at: at(port) }))
   })
   return (
     <span>
-      {ports.slice(0, most).map(({ service, running, port, at }, index) => (
+      {ports.slice(0, MAX_PORTS).map(({ service, running, port, at }, index) => (
         <Fragment key={`${service.id} ${port.published}/${port.protocol}/${port.target}`}>
           {index > 0 && ' · '}
           {nameOf !== undefined && `${nameOf(service)} `}
           {at === null ? (
-            portSentence(port)
+            describePort(port)
           ) : (
             <>
               <a href={at.url} target="_blank" rel="noreferrer" title={`Open ${at.url}`}>
@@ -67,7 +67,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
           )}
         </Fragment>
       ))}
-      {ports.length > most && ` and ${ports.length - most} more`}
+      {ports.length > MAX_PORTS && ` and ${ports.length - MAX_PORTS} more`}
     </span>
   )
 }

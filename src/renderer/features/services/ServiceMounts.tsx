@@ -1,10 +1,9 @@
-// What a service mounts, each to be taken out, and one more to be put in.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { MountDialog } from '../storage/MountDialog.tsx'
 import { serviceSpecRecord } from './serviceSpecRecord.ts'
@@ -12,14 +11,14 @@ import classes from './ServicePage.module.css'
 
 export interface ServiceMountsProps {
   readonly connectionId: string
-  /** By name. */
+  /** The service name. */
   readonly service: string
-  /** What `services.inspect` answered. */
+  /** The response of `services.inspect`. */
   readonly raw: unknown
 }
 
 export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const cannotMount = useBlocked('cluster')
   const mounts = serviceSpecRecord.parse(raw).Spec?.TaskTemplate?.ContainerSpec?.Mounts ?? []
@@ -45,14 +44,14 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
                   ) : (
                     (Source ?? '')
                   )}
-                  {` ${mountWords(Type, Source)}${ReadOnly === true ? ', to read only' : ''}`}
+                  {` ${formatMountType(Type, Source)}${ReadOnly === true ? ', read-only' : ''}`}
                 </span>
               </span>
               <DisabledReason reason={blocked}>
                 <Button
                   size="xs"
                   variant="default"
-                  aria-label={`Take ${target} out`}
+                  aria-label={`Unmount ${target}`}
                   onClick={() => act({ kind: 'volume.unmount', service, target })}
                 >
                   Unmount…
@@ -71,8 +70,8 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
   )
 }
 
-function mountWords(type: string | null | undefined, source: string | null | undefined): string {
-  if (type === 'bind') return 'a folder of the node'
-  if (type === 'tmpfs') return 'memory'
-  return (type ?? 'volume') === 'volume' ? (source ? 'a volume' : 'a volume without a name') : (type ?? '')
+function formatMountType(type: string | null | undefined, source: string | null | undefined): string {
+  if (type === 'bind') return 'bind mount'
+  if (type === 'tmpfs') return 'tmpfs (in memory)'
+  return (type ?? 'volume') === 'volume' ? (source ? 'volume' : 'anonymous volume') : (type ?? '')
 }

@@ -1,12 +1,11 @@
-// Why a service is unwell, with what only its ended container tells.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { ServiceReason } from './ServiceReason.tsx'
 
-const mib = 2 ** 20
+const MIB = 2 ** 20
 const looping = (plain: string) =>
   service({
     name: 'pdf',
@@ -17,9 +16,9 @@ const looping = (plain: string) =>
 const failed = (error: string) => task({ state: 'failed', phase: 'failed', exitCode: 137, error })
 const noLines = { 'logs.read': () => [] }
 
-it('says that the memory limit killed it, and offers a higher one', async () => {
-  const container = { State: { OOMKilled: true }, HostConfig: { Memory: 256 * mib } }
-  drawCluster(
+it('reports an out-of-memory kill and suggests a higher limit', async () => {
+  const container = { State: { OOMKilled: true }, HostConfig: { Memory: 256 * MIB } }
+  renderCluster(
     <ServiceReason
       service={looping('Crash looping: exit 137 (killed)')}
       tasks={[failed('task: non-zero exit (137)')]}
@@ -30,22 +29,22 @@ it('says that the memory limit killed it, and offers a higher one', async () => 
   expect(screen.getByText('Raise its memory limit to 512 MiB')).toBeVisible()
 })
 
-it('shows what its health check said last', async () => {
+it('shows the output of the last health check', async () => {
   const log = [{ ExitCode: 7, Output: 'connection refused\n' }]
   const container = { State: { OOMKilled: false, Health: { Log: log } }, HostConfig: { Memory: 0 } }
   const unhealthy = failed('task: non-zero exit (137): dockerexec: unhealthy container')
-  drawCluster(<ServiceReason service={looping('its health check fails')} tasks={[unhealthy]} />, {
+  renderCluster(<ServiceReason service={looping('its health check fails')} tasks={[unhealthy]} />, {
     answers: { ...noLines, 'tasks.inspect': () => container },
   })
   expect(await screen.findByText('Last health check, exit 7: connection refused')).toBeVisible()
 })
 
-it('is one line beside logs and settings, until the user asks what helps', async () => {
-  drawCluster(<ServiceReason service={looping('exits with code 1')} tasks={[]} isFolded />, {
+it('shows a single line while collapsed, and suggested fixes once expanded', async () => {
+  renderCluster(<ServiceReason service={looping('exits with code 1')} tasks={[]} isCollapsed />, {
     answers: noLines,
   })
   expect(screen.getByText('exits with code 1')).toBeVisible()
   expect(screen.queryByText('Stop it for now')).toBeNull()
-  await userEvent.click(screen.getByRole('button', { name: 'What helps?' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Show details' }))
   expect(screen.getByText('Stop it for now')).toBeVisible()
 })

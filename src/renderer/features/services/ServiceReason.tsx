@@ -1,5 +1,5 @@
-// Why a service does not run as specified: in plain words, with the engine's own text, the nodes and rules that keep a task from
-// being placed, or the latest exits of a crash loop, and beside them what would help.
+// Explains why a service is not running as specified. Shows a summary, Docker's own message, failed placement
+// rules or recent exits, and suggested fixes.
 import { Button, UnstyledButton } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
@@ -14,43 +14,43 @@ import { serviceStatus } from '../../ui/status.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useContainerEnd } from './containerEnd.ts'
+import { useContainerExit } from './useContainerExit.ts'
 import { LatestExits } from './LatestExits.tsx'
 import { PlacementMatrix } from './PlacementMatrix.tsx'
 import classes from './ServiceReason.module.css'
 
 export interface ServiceReasonProps {
   readonly service: Service
-  /** All that the engine remembers of it; null until they are read. */
+  /** Includes stopped tasks. Null while loading. */
   readonly tasks: readonly Task[] | null
-  /** Only its first line until the user asks for more: the page shows something else. */
-  readonly isFolded?: boolean
+  /** Shows only the summary line until the user expands it. */
+  readonly isCollapsed?: boolean
 }
 
-export function ServiceReason({ service, tasks, isFolded = false }: ServiceReasonProps) {
-  const [isOpen, setOpen] = useState(!isFolded)
-  const picture = useCluster()
+export function ServiceReason({ service, tasks, isCollapsed = false }: ServiceReasonProps) {
+  const [isOpen, setOpen] = useState(!isCollapsed)
+  const state = useCluster()
   const { reason } = service
-  // A global service has no task that waits: it gets none where it does not fit.
+  // A global service has no pending tasks, because Swarm creates none for ineligible nodes.
   const isUnplaced =
     service.health === 'stopped' ||
-    (picture.tasksByService.get(service.id) ?? []).some(
+    (state.tasksByService.get(service.id) ?? []).some(
       ({ phase, error }) => phase === 'pending' && error !== null,
     )
   const placement = useMemo(
     () =>
       isUnplaced && reason !== null
-        ? placementTable(service, picture.nodes, allTasks(picture.tasksByService), picture.servicesById)
+        ? placementTable(service, state.nodes, allTasks(state.tasksByService), state.servicesById)
         : null,
-    [isUnplaced, reason, service, picture.nodes, picture.tasksByService, picture.servicesById],
+    [isUnplaced, reason, service, state.nodes, state.tasksByService, state.servicesById],
   )
-  const { memory, healthCheck } = useContainerEnd(service, tasks)
+  const { memory, healthCheck } = useContainerExit(service, tasks)
   if (reason === null) return null
   const { status } = serviceStatus(service)
-  const finding = picture.health?.reasons.find(({ link }) => link?.id === service.id)
+  const finding = state.health?.reasons.find(({ link }) => link?.id === service.id)
   const remedies =
     placement?.remedies ?? remediesFor(service, tasks, finding?.action?.action ?? null, memory?.remedy)
-  const plain =
+  const summary =
     memory === null
       ? reason.plain
       : reason.plain.replace('(killed)', `(out of memory, limit ${formatBytes(memory.limit)})`)
@@ -63,10 +63,10 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
     >
       <p className={classes.plain}>
         <StatusGlyph status={status} size={16} />
-        {plain}
-        {isFolded && (
+        {summary}
+        {isCollapsed && (
           <UnstyledButton className={classes.fold} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {isOpen ? 'Fold' : 'What helps?'}
+            {isOpen ? 'Hide details' : 'Show details'}
           </UnstyledButton>
         )}
       </p>
@@ -80,7 +80,7 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
           </div>
           {remedies.length > 0 && (
             <div className={classes.help}>
-              <h2>{placement === null ? 'What would help' : 'What would place it'}</h2>
+              <h2>{placement === null ? 'Suggested fixes' : 'How to get it scheduled'}</h2>
               <ul>
                 {remedies.map((remedy, index) => (
                   <Remedy key={remedy.title} remedy={remedy} isFirst={index === 0} />
@@ -111,7 +111,7 @@ function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonl
         {'open' in does ? (
           <Button
             component={Link}
-            to={placeOf(connectionId, does)}
+            to={hrefOf(connectionId, does)}
             size="xs"
             variant={isFirst ? 'filled' : 'default'}
           >
@@ -127,36 +127,36 @@ function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonl
   )
 }
 
-type Place = Extract<PlacementRemedy['button']['does'], { readonly open: string }>
+type RemedyLink = Extract<PlacementRemedy['button']['does'], { readonly open: string }>
 
-function placeOf(connectionId: string, { open, name }: Place): string {
+function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   if (open === 'node') return address.node(connectionId, name)
   if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
   if (open === 'edit') return address.editService(connectionId, name)
   return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
 }
 
-/** Without a placement to explain: what the finding says, then what stops the trouble for now. */
+/** Suggestions for problems other than placement: fix the cause, roll back, or stop the service. */
 function remediesFor(
   service: Service,
   tasks: readonly Task[] | null,
   action: ActionInput | null,
-  cure: PlacementRemedy | undefined,
+  specificRemedy: PlacementRemedy | undefined,
 ): readonly PlacementRemedy[] {
   const { name, mode, reason, health } = service
-  const isUnwell = health === 'crashLooping' || health === 'degraded' || health === 'paused'
-  if (!isUnwell) return []
+  const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
+  if (!isUnhealthy) return []
   return [
-    ...(cure !== undefined
-      ? [cure]
+    ...(specificRemedy !== undefined
+      ? [specificRemedy]
       : reason?.remedy === undefined
         ? []
-        : [{ title: 'Fix the cause', detail: reason.remedy, button: whereItIsFixed(name, tasks) }]),
+        : [{ title: 'Fix the cause', detail: reason.remedy, button: getFixButton(name, tasks) }]),
     ...(action === null
       ? []
       : [
           {
-            title: 'Go back to the previous version',
+            title: 'Roll back to the previous version',
             detail: 'Its tasks restart with the settings and image from before the last update.',
             button: { label: 'Roll back…', does: action },
           },
@@ -165,7 +165,7 @@ function remediesFor(
       ? [
           {
             title: 'Stop it for now',
-            detail: 'Scale to 0. Its settings and volumes stay.',
+            detail: 'Scale to 0. Its settings and volumes are kept.',
             button: {
               label: 'Scale to 0…',
               does: { kind: 'service.scale', service: name, replicas: 0, from: mode.replicas } as const,
@@ -176,8 +176,8 @@ function remediesFor(
   ]
 }
 
-/** A process that ended says why in its log; all else is a setting. */
-function whereItIsFixed(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
+/** If the process exited, its logs should have the cause. Any other failure points to a setting. */
+function getFixButton(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
   const last = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')
     .reduce<Task | null>(

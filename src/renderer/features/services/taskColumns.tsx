@@ -1,36 +1,35 @@
-// The columns of a table of tasks.
 import { IconFileText } from '@tabler/icons-react'
-import type { TasksOf } from '../../../shared/model/metrics.ts'
+import type { TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ThrottledMetrics } from '../../api/metrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { imageParts, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowButtonLink } from '../../ui/table/RowButton.tsx'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { TaskTerminalButton } from '../terminals/TerminalButton.tsx'
-import { taskLoadColumns } from '../metrics/figureColumns.tsx'
-import { placeOf } from '../tasks/taskAt.ts'
+import { taskLoadColumns } from '../metrics/metricColumns.tsx'
+import { slotKeyOf } from '../tasks/resolveTask.ts'
 import { Restarts } from './Restarts.tsx'
 import { taskRank } from './taskOrder.ts'
 import { dataReason, taskReason } from './taskReason.ts'
 import classes from './TaskTable.module.css'
 
-export interface TaskColumnsInput extends Pick<ClusterPicture, 'nodesById' | 'servicesById'> {
+export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 'servicesById'> {
   readonly connectionId: string
-  /** The ids of tasks that are over. */
+  /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** What the page is already about, so that its column is left out. */
+  /** The subject of the page. Its column is omitted. */
   readonly of: 'service' | 'node'
-  /** What the columns of measured figures sort by, and of what these are. */
-  readonly settled: SettledFigures
-  readonly tasksOf: TasksOf | null
+  /** The metrics snapshot that the usage columns sort by. `tasksOf` is the service or node that it covers. */
+  readonly settled: ThrottledMetrics
+  readonly tasksOf: TaskScope | null
 }
 
 export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
@@ -39,12 +38,12 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
     const service = servicesById.get(task.serviceId)?.name ?? task.serviceId
     return `${address.service(connectionId, service, 'logs')}?task=${encodeURIComponent(task.id)}`
   }
-  // The address of a present task stays good for the one that replaces it.
+  // A current task is linked by slot, so the URL still works after the task is replaced.
   const pageOf = (task: Task): string =>
     address.task(
       connectionId,
       servicesById.get(task.serviceId)?.name ?? task.serviceId,
-      past.has(task.id) ? task.id : placeOf(task),
+      past.has(task.id) ? task.id : slotKeyOf(task),
     )
   const node: Column<Task> = {
     id: 'node',
@@ -86,7 +85,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       sortBy: (task) => taskRank(task, past),
       cell: (task) => {
         const { status, word } = taskStatus(task)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {

@@ -1,24 +1,24 @@
-// The tasks of one service, ended ones too, live while somebody looks at them.
+// Subscribes to a service's tasks, including stopped ones.
 import { useEffect, useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { followStream } from '../../api/followStream.ts'
-import { withLeftNodes } from './taskOrder.ts'
+import { markDepartedTasksStopped } from './taskOrder.ts'
 
 export interface ServiceTasks {
-  /** null until the first answer. */
+  /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly error: AppErrorData | null
 }
 
-const nothing: ServiceTasks = { tasks: null, error: null }
+const initialState: ServiceTasks = { tasks: null, error: null }
 
-/** Follows `services.watchTasks`; after a loss it opens again by itself. The caller is keyed by the service. */
+/** Resubscribes after a lost connection. Key the calling component by service ID to reset the state. */
 export function useServiceTasks(connectionId: string, serviceId: string): ServiceTasks {
   const api = useApi()
-  const [state, setState] = useState(nothing)
+  const [state, setState] = useState(initialState)
   useEffect(() => {
     return followStream({
       wire: api.wire,
@@ -27,9 +27,9 @@ export function useServiceTasks(connectionId: string, serviceId: string): Servic
       onError: (error) => setState((before) => ({ ...before, error })),
     })
   }, [api, connectionId, serviceId])
-  const health = useClusterSelect((picture) => picture.health)
+  const health = useClusterSelect((state) => state.health)
   return useMemo(
-    () => (state.tasks === null ? state : { ...state, tasks: withLeftNodes(state.tasks, health) }),
+    () => (state.tasks === null ? state : { ...state, tasks: markDepartedTasksStopped(state.tasks, health) }),
     [state, health],
   )
 }

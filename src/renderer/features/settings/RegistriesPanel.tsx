@@ -1,4 +1,4 @@
-// Registry logins: those kept here, those of docker's own config.json, and the form that adds one.
+// Lists registry credentials from Swarmdeck and the Docker CLI, and lets the user log in and out.
 import { Button, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useMutation, useQueryClient, useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -17,45 +17,49 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import typography from '../../ui/typography.module.css'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import classes from './SettingsPage.module.css'
 
-const noCluster = 'Connect to a cluster first: its engine checks the login'
+const noCluster = 'Connect to a cluster first, so that it can verify the credentials'
 
 export function RegistriesPanel() {
   const client = useClient()
   const logins = useQuery(registriesQuery(client))
-  const asked = useAsked()
+  const clusters = useConnectedClusters()
   return (
     <Panel
       title="Registries"
       count={logins.data?.length}
       flush={(logins.data?.length ?? 0) > 0}
       action={
-        <DisabledReason reason={asked.length === 0 ? noCluster : null}>
-          <Button size="xs" variant="default" onClick={() => openLogin(asked)}>
+        <DisabledReason reason={clusters.length === 0 ? noCluster : null}>
+          <Button size="xs" variant="default" onClick={() => openLogin(clusters)}>
             Log in…
           </Button>
         </DisabledReason>
       }
     >
-      {logins.isPending && <LoadingRows label="Reading logins" rows={2} />}
+      {logins.isPending && <LoadingRows label="Loading credentials" rows={2} />}
       {logins.isError && (
         <ErrorNotice error={errorData(logins.error)} onRetry={() => void logins.refetch()} />
       )}
       {logins.data?.length === 0 && (
         <p className={typography.muted}>
-          Log in to pull private images: the login is used to look images up, and it goes along with every
-          stack that is deployed, and with a service where you tick it, so that every node can pull.
+          Log in to pull private images. Swarmdeck uses the credentials to look up images. So that every node
+          can pull, it also sends them with each stack deploy, and with a service if you select that option.
         </p>
       )}
       {(logins.data?.length ?? 0) > 0 && (
-        <ul className={classes.registries} aria-label="Registry logins">
+        <ul className={classes.registries} aria-label="Registry credentials">
           {logins.data?.map((login) => (
-            <Login key={`${login.source} ${login.server} ${login.from}`} login={login} asked={asked} />
+            <CredentialsRow
+              key={`${login.source} ${login.server} ${login.from}`}
+              login={login}
+              clusters={clusters}
+            />
           ))}
         </ul>
       )}
@@ -63,40 +67,48 @@ export function RegistriesPanel() {
   )
 }
 
-const openLogin = (asked: readonly Asked[], login?: RegistryLogin): void =>
+const openLogin = (clusters: readonly ClusterRef[], login?: RegistryLogin): void =>
   openDialog('Log in to a registry', (control) => (
     <RegistryLoginForm
       control={control}
-      asked={asked}
+      clusters={clusters}
       server={login?.server ?? ''}
       username={login?.username ?? ''}
     />
   ))
 
-function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked: readonly Asked[] }) {
+function CredentialsRow({
+  login,
+  clusters,
+}: {
+  readonly login: RegistryLogin
+  readonly clusters: readonly ClusterRef[]
+}) {
   const client = useClient()
-  const [first] = asked
-  const [said, setSaid] = useState<string | null>(null)
+  const [first] = clusters
+  const [testResult, setTestResult] = useState<string | null>(null)
   const { server } = login
   const test = useMutation({
     mutationFn: (connectionId: string) => client.registries.test({ connectionId, server }),
-    onSuccess: ({ detail }) => setSaid(detail),
-    onError: () => setSaid(null),
+    onSuccess: ({ detail }) => setTestResult(detail),
+    onError: () => setTestResult(null),
   })
-  const ask = () =>
+  const confirmLogOut = () =>
     openDialog(`Log out of ${server}?`, (control) => <LogOutForm server={server} onClose={control.close} />)
   const { error } = test
   return (
     <li className={classes.registry}>
       <div className={classes.registryRow}>
-        <div className={classes.registryWords}>
+        <div className={classes.registryText}>
           <strong>{server === '' ? `Credential helper ${login.from}` : server}</strong>
           <span>
-            {login.trouble === null ? whoAndWhere(login) : `Its login is not known: ${login.trouble}`}
+            {login.trouble === null
+              ? describeCredentials(login)
+              : `Could not read credentials: ${login.trouble}`}
           </span>
         </div>
-        {login.trouble !== null && <StatusWord status="warn">Not usable</StatusWord>}
-        {said !== null && error === null && <StatusWord status="ok">{said}</StatusWord>}
+        {login.trouble !== null && <StatusLabel status="warn">Not usable</StatusLabel>}
+        {testResult !== null && error === null && <StatusLabel status="ok">{testResult}</StatusLabel>}
         {login.trouble === null && (
           <DisabledReason reason={first === undefined ? noCluster : null}>
             <Button
@@ -112,11 +124,11 @@ function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked
         {login.source === 'saved' && (
           <>
             <DisabledReason reason={first === undefined ? noCluster : null}>
-              <Button size="xs" variant="default" onClick={() => openLogin(asked, login)}>
+              <Button size="xs" variant="default" onClick={() => openLogin(clusters, login)}>
                 Log in again…
               </Button>
             </DisabledReason>
-            <Button size="xs" variant="default" color="red" onClick={ask}>
+            <Button size="xs" variant="default" color="red" onClick={confirmLogOut}>
               Log out…
             </Button>
           </>
@@ -127,22 +139,20 @@ function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked
   )
 }
 
-function whoAndWhere({ username, source, from, kept, shadowed }: RegistryLogin): string {
-  const who = username === '' ? 'A token' : username
-  const where = {
+function describeCredentials({ username, source, from, kept, shadowed }: RegistryLogin): string {
+  const user = username === '' ? 'A token' : username
+  const origin = {
     saved:
       kept === 'missing'
-        ? 'kept here, but it can no longer be opened: log in again'
+        ? 'saved in Swarmdeck, but can no longer be decrypted; log in again'
         : kept === 'session'
-          ? 'kept here until Swarmdeck ends'
-          : 'kept here, sealed',
-    dockerConfig: `of docker on this machine (${from})`,
+          ? 'kept until Swarmdeck closes'
+          : 'saved and encrypted in Swarmdeck',
+    dockerConfig: `from Docker on this computer (${from})`,
     helper: `from the credential helper ${from}`,
   }[source]
-  return `${who}, ${where}${shadowed ? '; not used, the one kept here comes first' : ''}`
+  return `${user}, ${origin}${shadowed ? '; overridden by the credentials in Swarmdeck' : ''}`
 }
-
-// Forgets a registry login, after a look at what that means.
 
 interface LogOutFormProps {
   readonly server: string
@@ -162,13 +172,13 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
       consequences={[
         {
           tone: 'bad',
-          text: 'The login is forgotten here.',
-          detail: 'The account at the registry stays as it is.',
+          text: 'The credentials are deleted from Swarmdeck.',
+          detail: 'Your registry account is not affected.',
         },
         {
           tone: 'ok',
-          text: 'Services that were given it keep it.',
-          detail: 'They go on pulling with it until they are updated with another.',
+          text: 'Services that already have them keep them.',
+          detail: 'They keep pulling with these credentials until you update them with new ones.',
         },
       ]}
       confirm={`Log out of ${server}`}
@@ -181,22 +191,22 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
   )
 }
 
-// Logs in to a registry: an engine tries it, then it is kept sealed.
+// A cluster verifies the credentials before they are encrypted and saved.
 
 interface RegistryLoginFormProps {
   readonly control: DialogControl
-  readonly asked: readonly Asked[]
-  /** Empty for a new one. */
+  readonly clusters: readonly ClusterRef[]
+  /** Empty when adding a registry. */
   readonly server: string
   readonly username: string
 }
 
-function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps) {
+function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLoginFormProps) {
   const client = useClient()
   const cache = useQueryClient()
-  const kept = useSecretsKept()
+  const kept = useSecretStorageNote()
   const form = useFormState({
-    initial: { ...known, password: '', connectionId: asked[0]?.id ?? '' },
+    initial: { ...initialValues, password: '', connectionId: clusters[0]?.id ?? '' },
     validate: (values) => validate(contract.registries.logIn.input, values),
     quietIfEmpty: ['server', 'username', 'password', 'connectionId'],
   })
@@ -211,11 +221,11 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
       onCancel={control.close}
       submitLabel="Log in"
       disabled={!form.isValid}
-      errorTitle="The login is not kept."
+      errorTitle="The credentials were not saved."
     >
       <TextInput
         label="Registry"
-        description="As in docker.io, ghcr.io or registry.example.com:5000."
+        description="For example, docker.io, ghcr.io or registry.example.com:5000."
         {...form.text('server')}
         {...plainText}
         data-autofocus
@@ -229,23 +239,23 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
         visibilityToggleButtonProps={{ 'aria-label': 'Show the password' }}
       />
       <Select
-        label="Checked through"
-        description="Its engine logs in once: the cluster pulls the images, so its way to the registry counts."
-        data={asked.map(({ id, name }) => ({ value: id, label: name }))}
+        label="Verify with"
+        description="This cluster logs in once to check that it can reach the registry, because it is the cluster that pulls the images."
+        data={clusters.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}
       />
     </DialogForm>
   )
 }
 
-// The clusters whose engines can check a registry login: those that are connected.
+// Only connected clusters can verify registry credentials.
 
-interface Asked {
+interface ClusterRef {
   readonly id: string
   readonly name: string
 }
 
-function useAsked(): readonly Asked[] {
+function useConnectedClusters(): readonly ClusterRef[] {
   const { list } = useConnections()
   return useMemo(
     () =>

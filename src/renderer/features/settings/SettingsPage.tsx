@@ -1,4 +1,3 @@
-// How Swarmdeck looks, what it is, and its keys.
 import { Button, SegmentedControl, useMantineColorScheme } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -6,18 +5,18 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useDesktop } from '../../api/desktop.ts'
 import { errorData } from '../../api/followStream.ts'
 import { appInfoQuery, gitLoginsQuery, keys } from '../../api/queries.ts'
-import { Barred } from '../../ui/Barred.tsx'
+import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHeader.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { AlwaysOnPanel } from '../alwaysOn/AlwaysOnPanel.tsx'
 import { HeartbeatPanel } from '../alwaysOn/HeartbeatPanel.tsx'
-import { useMayAttach } from '../alwaysOn/useMayAttach.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { secretsKept } from '../connections/secretsKept.ts'
+import { useCanAttachHost } from '../alwaysOn/useCanAttachHost.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { notifyError } from '../connections/notifyError.ts'
+import { describeSecretStorage } from '../connections/secretStorageNote.ts'
 import { DesktopPanel, DesktopSupportButtons } from '../desktop/DesktopSettings.tsx'
 import { ShortcutList } from '../frame/ShortcutList.tsx'
 import { usePageTitle } from '../frame/usePageTitle.ts'
@@ -38,13 +37,13 @@ export function SettingsPage() {
   usePageTitle('Settings')
   const { data: app } = useQuery(appInfoQuery(useClient()))
   const desktop = useDesktop()
-  const sharedBlock = useProgramBlock('operator')
-  const isWhole = app !== undefined && app.hasAllStacks !== false
+  const sharedBlock = useGlobalRoleBlock('operator')
+  const hasAllStacks = app !== undefined && app.hasAllStacks !== false
   const [isAdding, setAdding] = useState(false)
   return (
     <div className={classes.page}>
       <div className={classes.head}>
-        <PageHead title="Settings" />
+        <PageHeader title="Settings" />
       </div>
       {isAdding && (
         <div className={classes.aside}>
@@ -54,15 +53,17 @@ export function SettingsPage() {
       <div className={classes.main}>
         <Appearance />
         {desktop !== null && <DesktopPanel client={desktop.client} />}
-        {useMayAttach() && <AlwaysOnPanel />}
+        {useCanAttachHost() && <AlwaysOnPanel />}
         {app?.role === 'admin' && <HeartbeatPanel />}
         {app?.host === 'browser' && <PeoplePanel onNew={() => setAdding(true)} />}
-        {app?.host === 'desktop' && <Panel title="People and tokens">Only you use this Swarmdeck.</Panel>}
-        {isWhole && (
-          <Barred reason={sharedBlock}>
+        {app?.host === 'desktop' && (
+          <Panel title="People and tokens">The desktop app has a single user.</Panel>
+        )}
+        {hasAllStacks && (
+          <DisabledFieldset reason={sharedBlock}>
             <RegistriesPanel />
-            <GitLogins />
-          </Barred>
+            <GitCredentials />
+          </DisabledFieldset>
         )}
         <About />
         <Panel title="Keyboard">
@@ -79,11 +80,11 @@ function Appearance() {
     <Panel title="Appearance">
       <div className={classes.row}>
         <div>
-          Colour scheme
-          <p>System follows the setting of this machine.</p>
+          Color scheme
+          <p>System follows this computer’s setting.</p>
         </div>
         <SegmentedControl
-          aria-label="Colour scheme"
+          aria-label="Color scheme"
           value={colorScheme}
           onChange={(value) => setColorScheme(schemes.find((each) => each.value === value)?.value ?? 'auto')}
           data={schemes.map((each) => ({ ...each }))}
@@ -93,24 +94,24 @@ function Appearance() {
   )
 }
 
-/** They are given where a repository asks for one, and can be forgotten here. */
-function GitLogins() {
+/** Credentials are added when a repository requires them. This panel only removes them. */
+function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()
   const { data: logins = [] } = useQuery(gitLoginsQuery(client))
   const forget = useMutation({
     mutationFn: (server: string) => client.apps.forgetLogin({ server }),
-    onError: tellFailure,
+    onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.gitLogins }),
   })
   if (logins.length === 0) return null
   return (
     <Panel title="Git servers" count={logins.length} flush>
-      <ul className={classes.registries} aria-label="Logins of Git servers">
+      <ul className={classes.registries} aria-label="Git credentials">
         {logins.map(({ server, username }) => (
           <li key={server} className={classes.registry}>
             <div className={classes.registryRow}>
-              <div className={classes.registryWords}>
+              <div className={classes.registryText}>
                 <strong>{server}</strong>
                 <span>{username}, for private repositories</span>
               </div>
@@ -118,7 +119,7 @@ function GitLogins() {
                 size="xs"
                 variant="default"
                 color="red"
-                aria-label={`Forget the login for ${server}`}
+                aria-label={`Forget the credentials for ${server}`}
                 loading={forget.isPending && forget.variables === server}
                 onClick={() => forget.mutate(server)}
               >
@@ -138,7 +139,7 @@ function About() {
   const app = useQuery(appInfoQuery(client))
   return (
     <Panel title="About">
-      {app.isPending && <LoadingRows label="Reading" rows={3} />}
+      {app.isPending && <LoadingRows label="Loading" rows={3} />}
       {app.isError && <ErrorNotice error={errorData(app.error)} onRetry={() => void app.refetch()} />}
       {app.isSuccess && (
         <FactList
@@ -149,7 +150,7 @@ function About() {
               value: `${hosts[app.data.host]} on ${app.data.platform}, for ${app.data.user}`,
             },
             { label: 'Data folder', value: <code>{app.data.dataDir}</code> },
-            { label: 'Passwords and passphrases', value: secretsKept(app.data.secrets) },
+            { label: 'Passwords and passphrases', value: describeSecretStorage(app.data.secrets) },
           ]}
         />
       )}

@@ -1,4 +1,4 @@
-// What stands around both pages: the head with the two steps and what is saved, the page itself, and the footer with its button.
+// The wizard's layout: a header with the steps and save status, the page content and a footer.
 import { Button } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { useEffect, useRef, type ReactNode } from 'react'
@@ -7,21 +7,21 @@ import type { Setup } from '../../../shared/model/setup.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'
 import { hexagonPath } from '../../ui/hexagon.ts'
-import { WireBanner } from '../frame/WireBanner.tsx'
+import { BackendLostBanner } from '../frame/BackendLostBanner.tsx'
 import type { Headline } from './headline.ts'
 import { pageOf, type SetupStepId } from './pages.ts'
-import type { SetupPicture } from './setupStore.ts'
+import type { SetupStoreState } from './setupStore.ts'
 import { useSetup } from './setupContext.ts'
 import classes from './Setup.module.css'
 
 export interface SetupFrameProps {
-  readonly picture: SetupPicture
+  readonly state: SetupStoreState
   readonly onRetry: () => void
   readonly page: SetupStepId
   readonly children: ReactNode
 }
 
-export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps) {
+export function SetupFrame({ state, onRetry, page, children }: SetupFrameProps) {
   const { setup } = useSetup()
   const { list } = useConnections()
   const navigate = useNavigate()
@@ -32,28 +32,28 @@ export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps
     <div className={classes.frame}>
       <header className={classes.header}>
         <span className={classes.name}>
-          {setup.kind === 'new' ? 'New swarm' : `Add machines to ${cluster ?? setup.choices.name}`}
+          {setup.kind === 'new' ? 'New swarm' : `Add servers to ${cluster ?? setup.choices.name}`}
         </span>
         <nav aria-label="Steps">
           <ol className={classes.steps}>
-            <Step id="machines" number={1} now={page} title="Machines" />
-            <Step id="check" number={2} now={page} title="Check and set up" />
+            <Step id="machines" number={1} current={page} title="Servers" />
+            <Step id="check" number={2} current={page} title="Check and set up" />
           </ol>
         </nav>
-        {picture.error !== null ? (
-          <span className={classes.refused} role="alert">
-            What you see is old: {picture.error.message} {picture.error.hint}
+        {state.error !== null ? (
+          <span className={classes.saveError} role="alert">
+            This page is out of date: {state.error.message} {state.error.hint}
           </span>
-        ) : picture.saving === 'refused' && picture.refused !== null ? (
-          <span className={classes.refused} role="alert">
-            Not saved: {picture.refused.message} {picture.refused.hint}
+        ) : state.saving === 'refused' && state.saveError !== null ? (
+          <span className={classes.saveError} role="alert">
+            Not saved: {state.saveError.message} {state.saveError.hint}
             <Button size="xs" variant="default" onClick={onRetry}>
               Save again
             </Button>
           </span>
         ) : (
           <span className={classes.saved} role="status">
-            {picture.saving === 'saving' ? 'Saving' : savedWords[setup.state]}
+            {state.saving === 'saving' ? 'Saving' : statusLabels[setup.state]}
           </span>
         )}
         <Button
@@ -71,29 +71,28 @@ export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps
   )
 }
 
-/** What closing the page leaves behind. */
-const savedWords: Readonly<Record<Setup['state'], string>> = {
-  draft: 'Saved as a draft; nothing has been changed on any machine',
-  running: 'It goes on when this page is closed',
-  stopped: 'Stopped; what was done is kept',
-  undone: 'Taken back; your choices are kept as a draft',
+const statusLabels: Readonly<Record<Setup['state'], string>> = {
+  draft: 'Draft saved. No server has been changed.',
+  running: 'The setup continues if you close this page',
+  stopped: 'Stopped. Completed steps are kept.',
+  undone: 'Undone. Your settings are saved as a draft.',
   done: 'Done',
 }
 
 interface StepProps {
   readonly id: SetupStepId
   readonly number: number
-  readonly now: SetupStepId
+  readonly current: SetupStepId
   readonly title: string
 }
 
-/** A comb cell: done ticked, the present one solid, the one ahead hollow. */
-function Step({ id, number, now, title }: StepProps) {
+/** A hexagon that is checked for a finished step, solid for the current one and hollow for the next. */
+function Step({ id, number, current, title }: StepProps) {
   const { setup } = useSetup()
-  const kind = id === now ? 'now' : id === 'machines' ? 'done' : 'ahead'
-  // On the way there, what was typed is taken along: by the button alone.
-  const canOpen = id === 'machines' && id !== now && pageOf(setup, id) === id
-  const words = (
+  const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'
+  // Only link backward. Going forward must use the button, which also saves the typed addresses.
+  const canOpen = id === 'machines' && id !== current && pageOf(setup, id) === id
+  const content = (
     <>
       <svg width="22" height="24" viewBox="0 0 22 24" aria-hidden="true">
         <path d={hexagonPath(11, 12, 10)} />
@@ -109,36 +108,36 @@ function Step({ id, number, now, title }: StepProps) {
     </>
   )
   return (
-    <li data-kind={kind} aria-current={id === now ? 'step' : undefined}>
-      {canOpen ? <Link to={address.setup(setup.id, id)}>{words}</Link> : <span>{words}</span>}
+    <li data-kind={kind} aria-current={id === current ? 'step' : undefined}>
+      {canOpen ? <Link to={address.setup(setup.id, id)}>{content}</Link> : <span>{content}</span>}
     </li>
   )
 }
 
 export interface PageLayoutProps extends Headline {
   readonly children: ReactNode
-  /** Under the content, always in sight. */
+  /** Always visible below the content. */
   readonly footer: ReactNode
-  /** Right above the buttons: why the last press did not do it. */
+  /** The error from the last action, shown above the buttons. */
   readonly problem?: ReactNode
 }
 
-export function PageLayout({ title, sentence, children, footer, problem }: PageLayoutProps) {
+export function PageLayout({ title, description, children, footer, problem }: PageLayoutProps) {
   const heading = useRef<HTMLHeadingElement>(null)
-  // A page begins at its sentence, unless a field has taken the focus.
+  // Focus the heading unless a field already has focus.
   useEffect(() => {
     if (document.activeElement === document.body) heading.current?.focus({ preventScroll: true })
   }, [])
   return (
     <>
       <main id="content" className={classes.content}>
-        <WireBanner />
+        <BackendLostBanner />
         <div className={classes.scroll} tabIndex={-1}>
           <div>
             <h1 ref={heading} tabIndex={-1} className={classes.title} aria-live="polite">
               {title}
             </h1>
-            <p className={classes.sentence}>{sentence}</p>
+            <p className={classes.description}>{description}</p>
           </div>
           {children}
         </div>

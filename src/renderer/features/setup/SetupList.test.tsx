@@ -1,4 +1,3 @@
-// Set-ups stand on Welcome, and are gone on with or forgotten from there.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -7,14 +6,14 @@ import { MantineProvider } from '@mantine/core'
 import { render } from '@testing-library/react'
 import { contract } from '../../../shared/contract/index.ts'
 import type { SetupSummary } from '../../../shared/model/setup.ts'
-import { clientOver } from '../../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
 import { SetupList } from './SetupList.tsx'
 
-const summary = (part: Partial<SetupSummary>): SetupSummary => ({
+const summary = (overrides: Partial<SetupSummary>): SetupSummary => ({
   id: 's1',
   kind: 'new',
   name: 'prod-eu',
@@ -23,13 +22,13 @@ const summary = (part: Partial<SetupSummary>): SetupSummary => ({
   updatedAt: '2026-01-01T10:00:00.000Z',
   state: 'draft',
   holdsKey: false,
-  ...part,
+  ...overrides,
 })
 
-function draw(first: readonly SetupSummary[]) {
+function renderList(first: readonly SetupSummary[]) {
   let setups = first
   const removed: unknown[] = []
-  const client = clientOver(contract, {
+  const client = buildTypedClient(contract, {
     async call(name, _method, input) {
       if (name === 'setup.list') return setups
       removed.push(input)
@@ -38,7 +37,7 @@ function draw(first: readonly SetupSummary[]) {
     },
     listen: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) }),
   })
-  const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), () => {})
+  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>
@@ -51,44 +50,44 @@ function draw(first: readonly SetupSummary[]) {
   return { removed }
 }
 
-it('each opens where it was left', async () => {
-  draw([
+it('links to each setup', async () => {
+  renderList([
     summary({}),
     summary({ id: 's2', kind: 'join', name: 'ams', machines: 2, state: 'stopped' }),
     summary({ id: 's3', name: 'lab', state: 'running' }),
   ])
-  expect(await screen.findByRole('link', { name: 'Go on prod-eu' })).toHaveAttribute('href', '/setup/s1')
-  expect(screen.getByRole('link', { name: 'Go on machines for ams' })).toHaveAttribute('href', '/setup/s2')
+  expect(await screen.findByRole('link', { name: 'Continue prod-eu' })).toHaveAttribute('href', '/setup/s1')
+  expect(screen.getByRole('link', { name: 'Continue servers for ams' })).toHaveAttribute('href', '/setup/s2')
   expect(screen.getByRole('link', { name: 'Show lab' })).toBeVisible()
-  expect(screen.queryByRole('button', { name: 'Forget lab' })).toBeNull()
+  expect(screen.queryByRole('button', { name: 'Delete lab' })).toBeNull()
 })
 
-it('forgetting one whose run stopped says what stays on the machines', async () => {
-  const page = draw([summary({ state: 'stopped' })])
-  await userEvent.click(await screen.findByRole('button', { name: 'Forget prod-eu' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Forget the set-up of prod-eu?' }))
-  expect(dialog.getByText('What its run did stays on the machines.')).toBeVisible()
-  await userEvent.click(dialog.getByRole('button', { name: 'Forget the set-up' }))
+it('warns that changes remain on the servers when a stopped setup is deleted', async () => {
+  const page = renderList([summary({ state: 'stopped' })])
+  await userEvent.click(await screen.findByRole('button', { name: 'Delete prod-eu' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
+  expect(dialog.getByText('Changes already made to the servers remain.')).toBeVisible()
+  await userEvent.click(dialog.getByRole('button', { name: 'Delete setup' }))
   await waitFor(() => expect(page.removed).toEqual([{ id: 's1' }]))
   await waitFor(() => expect(screen.queryByText('prod-eu')).toBeNull())
 })
 
-it('forgetting one whose run stopped with the unlock key in hand says that the key goes, too', async () => {
-  draw([summary({ state: 'stopped', holdsKey: true })])
-  await userEvent.click(await screen.findByRole('button', { name: 'Forget prod-eu' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Forget the set-up of prod-eu?' }))
-  expect(dialog.getByText('The unlock key that it holds is forgotten.')).toBeVisible()
-  expect(dialog.getByText('What its run did stays on the machines.')).toBeVisible()
+it('warns that deleting a stopped setup also deletes its unlock key', async () => {
+  renderList([summary({ state: 'stopped', holdsKey: true })])
+  await userEvent.click(await screen.findByRole('button', { name: 'Delete prod-eu' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
+  expect(dialog.getByText('The stored unlock key is deleted.')).toBeVisible()
+  expect(dialog.getByText('Changes already made to the servers remain.')).toBeVisible()
 })
 
-it('one that is done says that it holds the unlock key, and that forgetting it forgets the key', async () => {
-  const page = draw([summary({ state: 'done', holdsKey: true })])
-  expect(await screen.findByText('Done, holds the unlock key')).toBeVisible()
+it('shows that a finished setup stores the unlock key, and warns before deleting it', async () => {
+  const page = renderList([summary({ state: 'done', holdsKey: true })])
+  expect(await screen.findByText('Done, unlock key stored')).toBeVisible()
   expect(screen.getByRole('link', { name: 'Show prod-eu' })).toHaveAttribute('href', '/setup/s1')
-  await userEvent.click(screen.getByRole('button', { name: 'Forget prod-eu' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Forget the set-up of prod-eu?' }))
-  expect(dialog.getByText('The unlock key that it holds is forgotten.')).toBeVisible()
+  await userEvent.click(screen.getByRole('button', { name: 'Delete prod-eu' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
+  expect(dialog.getByText('The stored unlock key is deleted.')).toBeVisible()
   await userEvent.type(dialog.getByRole('textbox'), 'prod-eu')
-  await userEvent.click(dialog.getByRole('button', { name: 'Forget the set-up' }))
+  await userEvent.click(dialog.getByRole('button', { name: 'Delete setup' }))
   await waitFor(() => expect(page.removed).toEqual([{ id: 's1' }]))
 })

@@ -1,5 +1,4 @@
-// Set-ups that are not done: drafts, runs under way, runs that stopped; and those that are, while they hold the unlock key of
-// their swarm. Each opens where it was left.
+// Lists unfinished setups, and finished ones that still store an unlock key.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
@@ -16,19 +15,19 @@ import { formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { keepTyped } from './typed.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { saveHostInput } from './hostInputStorage.ts'
 import { setupKeys, setupsQuery } from './setupQueries.ts'
-import { useDeed } from './useDeed.ts'
+import { useAsyncRequest } from './useAsyncRequest.ts'
 import table from './SetupTable.module.css'
 
-const states: Readonly<Record<SetupSummary['state'], StatusAndWord>> = {
+const states: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
   draft: { status: 'idle', word: 'Draft' },
   running: { status: 'busy', word: 'Running' },
   stopped: { status: 'hold', word: 'Stopped' },
-  undone: { status: 'idle', word: 'Taken back' },
-  done: { status: 'done', word: 'Done, holds the unlock key' },
+  undone: { status: 'idle', word: 'Undone' },
+  done: { status: 'done', word: 'Done, unlock key stored' },
 }
 
 export function SetupList() {
@@ -39,16 +38,16 @@ export function SetupList() {
     return (
       <ErrorNotice
         error={errorData(setups.error)}
-        title="The set-ups could not be read."
+        title="The setups could not be loaded."
         onRetry={() => void setups.refetch()}
       />
     )
   const shown = setups.data ?? []
   if (shown.length === 0) return null
   return (
-    <Panel title="Set-ups" count={shown.length} flush>
+    <Panel title="Setups" count={shown.length} flush>
       <SimpleTable
-        label="Set-ups"
+        label="Setups"
         rows={shown}
         rowId={(each) => each.id}
         overflow="nowrap"
@@ -58,12 +57,12 @@ export function SetupList() {
           { isRowHeader: true, render: (each) => nameOf(each) },
           {
             render: (each) => (
-              <StatusWord status={states[each.state].status}>{states[each.state].word}</StatusWord>
+              <StatusLabel status={states[each.state].status}>{states[each.state].word}</StatusLabel>
             ),
           },
           {
             render: (each) =>
-              each.machines === 0 ? 'no machine yet' : formatPlural(each.machines, 'machine'),
+              each.machines === 0 ? 'no servers yet' : formatPlural(each.machines, 'server'),
           },
           { render: (each) => <RelativeTime at={each.updatedAt} suffix="ago" /> },
           {
@@ -79,10 +78,10 @@ export function SetupList() {
                   {verbOf(each)}
                 </Button>
                 {each.state !== 'running' && (
-                  <Tooltip label="Forget it">
+                  <Tooltip label="Delete setup">
                     <ActionIcon
                       size="xs"
-                      aria-label={`Forget ${nameOf(each)}`}
+                      aria-label={`Delete ${nameOf(each)}`}
                       onClick={() => setRemoved(each)}
                     >
                       <IconTrash size={15} stroke={1.6} aria-hidden />
@@ -94,57 +93,57 @@ export function SetupList() {
           },
         ]}
       />
-      {removed !== null && <ForgetDialog setup={removed} onClose={() => setRemoved(null)} />}
+      {removed !== null && <DeleteDialog setup={removed} onClose={() => setRemoved(null)} />}
     </Panel>
   )
 }
 
-const nameOf = ({ kind, name }: SetupSummary): string => (kind === 'new' ? name : `machines for ${name}`)
+const nameOf = ({ kind, name }: SetupSummary): string => (kind === 'new' ? name : `servers for ${name}`)
 
 const verbOf = ({ state }: SetupSummary): string =>
-  state === 'running' || state === 'done' ? 'Show' : 'Go on'
+  state === 'running' || state === 'done' ? 'Show' : 'Continue'
 
 function consequencesOf({ state, holdsKey }: SetupSummary): readonly Consequence[] {
   const key: Consequence = {
     tone: 'bad',
-    text: 'The unlock key that it holds is forgotten.',
-    detail: 'Store it first: a manager that starts again stays locked without it.',
+    text: 'The stored unlock key is deleted.',
+    detail: 'Save it first. Without it, a manager stays locked after a restart.',
   }
-  if (state === 'done') return [key, { tone: 'ok', text: 'The swarm stays as it is.', detail: '' }]
+  if (state === 'done') return [key, { tone: 'ok', text: 'The swarm is not changed.', detail: '' }]
   return [
     ...(holdsKey ? [key] : []),
-    { tone: 'warn', text: 'Its choices and passwords are forgotten.', detail: '' },
+    { tone: 'warn', text: 'The setup’s settings and passwords are deleted.', detail: '' },
     state === 'stopped'
       ? {
           tone: 'bad',
-          text: 'What its run did stays on the machines.',
-          detail: 'Undo it first, where they should be as they were.',
+          text: 'Changes already made to the servers remain.',
+          detail: 'To revert them, undo the setup first.',
         }
-      : { tone: 'ok', text: 'The machines stay as they are.', detail: '' },
+      : { tone: 'ok', text: 'The servers are not changed.', detail: '' },
   ]
 }
 
-function ForgetDialog({ setup, onClose }: { readonly setup: SetupSummary; readonly onClose: () => void }) {
+function DeleteDialog({ setup, onClose }: { readonly setup: SetupSummary; readonly onClose: () => void }) {
   const client = useClient()
   const queryClient = useQueryClient()
-  const deed = useDeed()
+  const request = useAsyncRequest()
   const confirm = async () => {
-    if (!(await deed.run(() => client.setup.remove({ id: setup.id })))) return
-    keepTyped(setup.id, '')
+    if (!(await request.run(() => client.setup.remove({ id: setup.id })))) return
+    saveHostInput(setup.id, '')
     void queryClient.invalidateQueries({ queryKey: setupKeys.list })
     onClose()
   }
   return (
     <ConfirmDialog
       opened
-      title={`Forget the set-up of ${nameOf(setup)}?`}
+      title={`Delete the setup of ${nameOf(setup)}?`}
       consequences={consequencesOf(setup)}
       typedName={setup.holdsKey ? setup.name : null}
-      confirm="Forget the set-up"
+      confirm="Delete setup"
       destructive
-      busy={deed.busy}
-      error={deed.error}
-      errorTitle="It was not forgotten."
+      busy={request.busy}
+      error={request.error}
+      errorTitle="The setup could not be deleted."
       onConfirm={() => void confirm()}
       onClose={onClose}
     />

@@ -1,10 +1,9 @@
-// Around the two pages: which one an address opens, what is saved, where one goes in the end.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { drawSetup } from '../../../testing/renderer/drawSetup.tsx'
-import { checked, choosing, draft } from '../../../testing/renderer/setupFixtures.ts'
+import { renderSetup } from '../../../testing/renderer/renderSetup.tsx'
+import { checkedSetup, withChoices, draft } from '../../../testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 
@@ -12,52 +11,52 @@ const heading = (name: string | RegExp) => screen.findByRole('heading', { level:
 
 it.each([
   ['', draft(), 'machines'],
-  ['', checked(3), 'check'],
+  ['', checkedSetup(3), 'check'],
   ['review', draft(), 'machines'],
-  // Steps of older versions.
-  ['roles', checked(3), 'check'],
-  ['machines', checked(3), 'machines'],
-  ['machines', { ...checked(3), state: 'running' as const }, 'check'],
-])('/setup/s1/%s opens the right page', async (asked, setup, page) => {
-  const drawn = drawSetup(setup, asked, { 'setup.check': () => undefined })
+  // A step name from an earlier release.
+  ['roles', checkedSetup(3), 'check'],
+  ['machines', checkedSetup(3), 'machines'],
+  ['machines', { ...checkedSetup(3), state: 'running' as const }, 'check'],
+])('/setup/s1/%s opens the right page', async (step, setup, page) => {
+  const view = renderSetup(setup, step, { 'setup.check': () => undefined })
   await heading(/./)
-  expect(drawn.path()).toBe(`/setup/s1/${page}`)
+  expect(view.path()).toBe(`/setup/s1/${page}`)
 })
 
-it('a change that is refused is told, stays on the screen, and can be sent again', async () => {
-  let refuse = true
-  drawSetup(checked(3), 'check', {
+it('reports a failed save, keeps the edit and allows a retry', async () => {
+  let shouldFail = true
+  renderSetup(checkedSetup(3), 'check', {
     'setup.change': ({ choices }: { readonly choices: object }) => {
-      if (refuse) throw new AppError('store.failed', 'The disk is full.')
-      const setup = choosing(checked(3), choices)
+      if (shouldFail) throw new AppError('store.failed', 'The disk is full.')
+      const setup = withChoices(checkedSetup(3), choices)
       return { ...setup, updatedAt: '2026-01-02T10:00:00.000Z' }
     },
   })
   await userEvent.type(await screen.findByRole('textbox', { name: 'Name' }), '2')
   expect(await screen.findByText(/Not saved: The disk is full/)).toBeVisible()
-  refuse = false
+  shouldFail = false
   await userEvent.click(screen.getByRole('button', { name: 'Save again' }))
-  expect(await screen.findByText(/Saved as a draft/)).toBeVisible()
+  expect(await screen.findByText(/Draft saved/)).toBeVisible()
   expect(screen.getByRole('textbox', { name: 'Name' })).toHaveValue('prod-eu2')
 })
 
-it('Close leads to the clusters, or to the one that machines join', async () => {
-  const page = drawSetup(checked(3), 'check')
+it('returns to the cluster list on Close', async () => {
+  const page = renderSetup(checkedSetup(3), 'check')
   await userEvent.click(await screen.findByRole('button', { name: 'Close' }))
   await waitFor(() => expect(page.path()).toBe('/'))
 })
 
-it('once it is done, the new cluster opens by itself', async () => {
-  const page = drawSetup({ ...checked(3), state: 'running' }, 'check')
+it('opens the new cluster when the setup finishes', async () => {
+  const page = renderSetup({ ...checkedSetup(3), state: 'running' }, 'check')
   await heading(/^Setting up/)
-  page.becomes({ state: 'done', connectionId: 'c1' })
+  page.updateSetup({ state: 'done', connectionId: 'c1' })
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
 
-it('with autolock, the unlock key is stored before one goes on', async () => {
-  const base = checked(3)
-  const locked = choosing(base, { options: { ...base.choices.options, autolock: true } })
-  const page = drawSetup({ ...locked, state: 'done', connectionId: 'c1' }, '', {
+it('requires saving the unlock key before continuing if autolock is on', async () => {
+  const base = checkedSetup(3)
+  const locked = withChoices(base, { options: { ...base.choices.options, autolock: true } })
+  const page = renderSetup({ ...locked, state: 'done', connectionId: 'c1' }, '', {
     'swarm.unlockKey': () => {
       throw new AppError('swarm.locked', 'It is locked.')
     },
@@ -70,9 +69,9 @@ it('with autolock, the unlock key is stored before one goes on', async () => {
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
 
-it('one that cannot be read says why, and leads on; one that is gone is told as old', async () => {
-  const page = drawSetup(checked(3), 'check')
+it('marks the page as out of date if the setup is deleted', async () => {
+  const page = renderSetup(checkedSetup(3), 'check')
   await heading(/./)
-  page.breaks(new AppError('setup.notFound', 'There is no such set-up.'))
-  expect(await screen.findByText(/What you see is old: There is no such set-up/)).toBeVisible()
+  page.failStream(new AppError('setup.notFound', 'There is no such setup.'))
+  expect(await screen.findByText(/This page is out of date: There is no such setup/)).toBeVisible()
 })

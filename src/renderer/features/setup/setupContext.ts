@@ -1,24 +1,23 @@
-// What every part of the set-up has at hand: the document, what its machines are called, how to change and leave it.
 import { createContext, useContext } from 'react'
 import { AppError } from '../../../shared/errors.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
-import type { Choose } from './setupStore.ts'
+import type { ChoicesUpdate } from './setupStore.ts'
 
-export interface SetupAtHand {
-  /** With what was chosen and is not yet saved. */
+export interface SetupContextValue {
+  /** Includes unsaved changes. */
   readonly setup: Setup
-  /** By machine id. */
+  /** Display names by server ID. */
   readonly names: ReadonlyMap<string, string>
-  /** The same function as long as the set-up is open. */
-  readonly change: (choose: Choose) => void
-  /** Once all that was chosen is saved; throws why it is not. */
-  readonly saved: () => Promise<void>
+  /** Stable across renders. */
+  readonly change: (update: ChoicesUpdate) => void
+  /** Resolves once all changes are saved, and rejects if saving fails. */
+  readonly waitForSave: () => Promise<void>
 }
 
-export const SetupContext = createContext<SetupAtHand | null>(null)
+export const SetupContext = createContext<SetupContextValue | null>(null)
 
-export function useSetup(): SetupAtHand {
-  const atHand = useContext(SetupContext)
-  if (!atHand) throw new AppError('internal', 'A part of a set-up was drawn outside its page.')
-  return atHand
+export function useSetup(): SetupContextValue {
+  const value = useContext(SetupContext)
+  if (!value) throw new AppError('internal', 'useSetup must be used inside SetupPage.')
+  return value
 }

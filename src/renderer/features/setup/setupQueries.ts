@@ -1,4 +1,3 @@
-// What pages outside a set-up ask of the set-ups.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
 
@@ -6,8 +5,7 @@ export const setupKeys = {
   list: ['setups'] as const,
 }
 
-/** How often a list with a run in it is read again, milliseconds. */
-const whileRunningMs = 3_000
+const RUNNING_POLL_INTERVAL_MS = 3_000
 
 export const setupsQuery = (client: Client) =>
   queryOptions({
@@ -15,5 +13,5 @@ export const setupsQuery = (client: Client) =>
     queryFn: ({ signal }) => client.setup.list(undefined, { signal }),
     staleTime: 0,
     refetchInterval: ({ state }) =>
-      state.data?.some((each) => each.state === 'running') === true ? whileRunningMs : false,
+      state.data?.some((each) => each.state === 'running') === true ? RUNNING_POLL_INTERVAL_MS : false,
   })

@@ -1,78 +1,81 @@
-// One set-up as the page holds it: the program's document, with what was chosen and is not yet saved laid over it. Every
-// change is sent at once; while one is under way the next ones wait together, so that typing costs no queue.
+// Holds the saved setup with unsaved changes applied on top. Changes are sent immediately. While a request is
+// in flight, later changes are merged into one batch, so that typing does not build up a queue.
 import type { Client } from '../../../shared/contract/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Setup, SetupChoices } from '../../../shared/model/setup.ts'
 import { errorData, followStream } from '../../api/followStream.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/transportStatus.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
-/** What is chosen anew, or how it follows from what is chosen now. */
-export type Choose = ChoicesPatch | ((setup: Setup) => ChoicesPatch)
+export type ChoicesUpdate = ChoicesPatch | ((setup: Setup) => ChoicesPatch)
 
-export interface SetupPicture {
-  /** Null until it was read. */
+export interface SetupStoreState {
+  /** Null until loaded. */
   readonly setup: Setup | null
-  /** Why it cannot be read. */
+  /** Set if loading failed. */
   readonly error: AppErrorData | null
   readonly saving: 'saved' | 'saving' | 'refused'
-  /** Why the last change was not saved; what was chosen stays on the screen and is sent again with the next change. */
-  readonly refused: AppErrorData | null
+  /** After a failed save, the change stays visible and is sent again with the next one. */
+  readonly saveError: AppErrorData | null
 }
 
-export interface SetupStore extends LiveValue<SetupPicture> {
-  /** Follows the document until the returned function is called. */
+export interface SetupStore extends LiveValue<SetupStoreState> {
+  /** Watches the setup until the returned function is called. */
   readonly open: () => () => void
-  readonly change: (choose: Choose) => void
-  /** Once all that was chosen is saved. Throws why it is not. */
-  readonly saved: () => Promise<void>
-  /** Sends again what was refused. */
+  readonly change: (update: ChoicesUpdate) => void
+  /** Resolves once all changes are saved, and rejects if saving fails. */
+  readonly waitForSave: () => Promise<void>
+  /** Resends the changes that failed to save. */
   readonly retry: () => void
 }
 
-export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id: string): SetupStore {
-  const value = liveValue<SetupPicture>({ setup: null, error: null, saving: 'saved', refused: null })
-  let known: Setup | null = null
-  /** Chosen but not sent, and sent but not answered. */
-  let waiting: ChoicesPatch | null = null
-  let sent: ChoicesPatch | null = null
+export function createSetupStore(
+  client: Client,
+  transport: LiveValue<TransportStatus>,
+  id: string,
+): SetupStore {
+  const value = liveValue<SetupStoreState>({ setup: null, error: null, saving: 'saved', saveError: null })
+  let stored: Setup | null = null
+  let pending: ChoicesPatch | null = null
+  let inFlight: ChoicesPatch | null = null
   let sending: Promise<void> | null = null
 
-  const show = (part: Partial<SetupPicture> = {}) => {
-    const setup = known === null ? null : { ...known, choices: { ...known.choices, ...sent, ...waiting } }
-    value.set({ ...value.get(), ...part, setup })
+  const publish = (patch: Partial<SetupStoreState> = {}) => {
+    const setup =
+      stored === null ? null : { ...stored, choices: { ...stored.choices, ...inFlight, ...pending } }
+    value.set({ ...value.get(), ...patch, setup })
   }
   const accept = (setup: Setup) => {
-    // The answer to a change and the stream come by different ways: the newer one stays.
-    if (known !== null && setup.updatedAt < known.updatedAt) return
-    known = setup
-    show({ error: null })
+    // Responses and stream updates can arrive out of order, so keep the newer one.
+    if (stored !== null && setup.updatedAt < stored.updatedAt) return
+    stored = setup
+    publish({ error: null })
   }
-  const take = (): ChoicesPatch | null => {
-    sent = waiting
-    waiting = null
-    return sent
+  const takeBatch = (): ChoicesPatch | null => {
+    inFlight = pending
+    pending = null
+    return inFlight
   }
   const send = async (): Promise<void> => {
-    for (let batch = take(); batch !== null; batch = take()) {
-      show({ saving: 'saving' })
+    for (let batch = takeBatch(); batch !== null; batch = takeBatch()) {
+      publish({ saving: 'saving' })
       try {
-        const answer = await client.setup.change({ id, choices: batch })
-        sent = null
-        accept(answer)
+        const response = await client.setup.change({ id, choices: batch })
+        inFlight = null
+        accept(response)
       } catch (error) {
-        // What is newer stays on top.
-        waiting = { ...batch, ...take() }
-        sent = null
-        show({ saving: 'refused', refused: errorData(error) })
+        // Newer changes take precedence over the failed batch.
+        pending = { ...batch, ...takeBatch() }
+        inFlight = null
+        publish({ saving: 'refused', saveError: errorData(error) })
         return
       }
     }
-    show({ saving: 'saved', refused: null })
+    publish({ saving: 'saved', saveError: null })
   }
-  const begin = () => {
+  const startSending = () => {
     sending ??= send().finally(() => {
       sending = null
     })
@@ -80,34 +83,34 @@ export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id
   return {
     ...value,
     open() {
-      const leave = followStream({
-        wire,
+      const stopWatching = followStream({
+        wire: transport,
         open: (signal) => client.setup.watch({ id }, { signal }),
         onItem: accept,
-        onError: (error) => show({ error }),
+        onError: (error) => publish({ error }),
       })
-      const leaveWire = wire.subscribe(() => {
-        if (wire.get().state === 'open' && waiting !== null) begin()
+      const unsubscribe = transport.subscribe(() => {
+        if (transport.get().state === 'open' && pending !== null) startSending()
       })
       return () => {
-        leave()
-        leaveWire()
+        stopWatching()
+        unsubscribe()
       }
     },
-    change(choose) {
+    change(update) {
       const { setup } = value.get()
-      if (typeof choose !== 'function') waiting = { ...waiting, ...choose }
-      else if (setup !== null) waiting = { ...waiting, ...choose(setup) }
-      show()
-      begin()
+      if (typeof update !== 'function') pending = { ...pending, ...update }
+      else if (setup !== null) pending = { ...pending, ...update(setup) }
+      publish()
+      startSending()
     },
-    async saved() {
+    async waitForSave() {
       await sending
-      const { refused } = value.get()
-      if (waiting !== null && refused !== null) throw AppError.fromData(refused)
+      const { saveError } = value.get()
+      if (pending !== null && saveError !== null) throw AppError.fromData(saveError)
     },
     retry() {
-      if (waiting !== null) begin()
+      if (pending !== null) startSending()
     },
   }
 }

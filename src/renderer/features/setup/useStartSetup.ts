@@ -1,12 +1,12 @@
-// Begins a set-up and opens it: a new swarm, or machines for one that exists.
+// Creates a setup and opens the wizard.
 import { useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 
 export interface StartSetup {
-  /** With a connection's id: machines for its swarm. A failure is told in a notice. */
+  /** Pass a connection ID to add servers to an existing swarm. Failures are shown as a notification. */
   readonly start: (connectionId?: string) => Promise<void>
   readonly busy: boolean
 }
@@ -22,7 +22,7 @@ export function useStartSetup(): StartSetup {
         const { id } = await client.setup.create(connectionId === undefined ? {} : { connectionId })
         await navigate(address.setup(id, 'machines'))
       } catch (error) {
-        tellFailure(error)
+        notifyError(error)
       } finally {
         setBusy(false)
       }

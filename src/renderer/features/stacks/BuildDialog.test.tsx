@@ -2,13 +2,13 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { BuildDialog } from './BuildDialog.tsx'
 
-const control = { setTitle: () => {}, close: () => {}, hold: () => {} }
+const control = { setTitle: () => {}, close: () => {}, setLocked: () => {} }
 
-it('a Dockerfile that the Compose file holds goes along with the folder', async () => {
-  const held: unknown[] = []
+it('sends the inline Dockerfile from the Compose file along with the folder', async () => {
+  const requests: unknown[] = []
   const build = {
     image: 'reg.lab/web:1',
     context: '.',
@@ -17,21 +17,21 @@ it('a Dockerfile that the Compose file holds goes along with the folder', async 
     target: null,
     args: {},
   }
-  drawCluster(
+  renderCluster(
     <BuildDialog connectionId="c1" control={control} image={build.image} build={build} nodes={[]} />,
     {
       answers: {
         'builds.hold': (input: unknown) => {
-          held.push(input)
+          requests.push(input)
           throw new AppError('input.invalid', 'Enough.')
         },
       },
     },
   )
   await userEvent.type(await screen.findByRole('textbox', { name: 'Folder' }), '/srv/web')
-  await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
   await waitFor(() =>
-    expect(held).toMatchObject([
+    expect(requests).toMatchObject([
       {
         origin: { kind: 'folder', path: '/srv/web' },
         dockerfile: { path: 'Dockerfile.inline', text: build.inline },

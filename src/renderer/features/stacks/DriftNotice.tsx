@@ -1,27 +1,29 @@
-// What somebody changed of a stack since it was deployed from here, with the way to the plan that puts it back.
+// Lists manual changes to a stack since Swarmdeck last deployed it, and links to a plan that reverts them.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { nameInFile } from './plan/planWords.ts'
+import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'
 
 export interface DriftNoticeProps {
   readonly connectionId: string
   readonly stack: string
 }
-const mostShown = 3
+const MAX_FIELDS_SHOWN = 3
 
-/** Nothing where all is as it was deployed, or was not deployed from here. */
+/** Renders nothing if there is no drift or Swarmdeck did not deploy the stack. */
 export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const client = useClient()
-  const services = useClusterSelect((picture) => picture.services)
-  // Asked again whenever a service of it was changed, by whomever.
-  const state = services.flatMap((each) => (each.stack === stack ? [`${each.name} ${each.updatedAt}`] : []))
+  const services = useClusterSelect((state) => state.services)
+  // Part of the query key, so that any change to one of the stack's services triggers a refetch.
+  const serviceVersions = services.flatMap((each) =>
+    each.stack === stack ? [`${each.name} ${each.updatedAt}`] : [],
+  )
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'stackDrift', stack, state.toSorted().join()],
+    queryKey: ['c', connectionId, 'stackDrift', stack, serviceVersions.toSorted().join()],
     queryFn: ({ signal }) => client.stacks.drift({ connectionId, stack }, { signal }),
     staleTime: Infinity,
     retry: false,
@@ -30,17 +32,17 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const fields = (data?.services ?? []).flatMap(({ service, fields: changed }) =>
     changed.map(
       ({ name, now, after }) =>
-        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is ${now ?? 'gone'}`,
+        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is ${now ?? 'not set'}`,
     ),
   )
   if (data === undefined || fields.length === 0) return null
-  const more = fields.length - mostShown
+  const hiddenCount = fields.length - MAX_FIELDS_SHOWN
   return (
-    <div className={classes.drift} role="status" aria-label="Changed by hand">
+    <div className={classes.drift} role="status" aria-label="Changed manually">
       <StatusGlyph status="warn" size={14} />
       <span>
-        Changed by hand since revision {data.revision}: {fields.slice(0, mostShown).join('; ')}
-        {more > 0 && `; and ${more} more`}.
+        Changed manually since revision {data.revision}: {fields.slice(0, MAX_FIELDS_SHOWN).join('; ')}
+        {hiddenCount > 0 && `; and ${hiddenCount} more`}.
       </span>
       <Link to={`${address.editStack(connectionId, stack)}?step=plan`}>See the plan</Link>
     </div>

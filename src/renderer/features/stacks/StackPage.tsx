@@ -1,4 +1,4 @@
-// One stack: its services, what was deployed before, and what can be done with it.
+// The stack detail page: services, logs, metrics, history and actions.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import {
   IconArchive,
@@ -14,8 +14,8 @@ import type { Service } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster, useOperations } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { useThrottledMetrics } from '../../api/metrics.ts'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -25,19 +25,19 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
-import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
+import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import { PortLinks } from '../services/PortLinks.tsx'
-import { ServiceBulk } from '../services/ServiceBulk.tsx'
+import { ServiceBulkActions } from '../services/ServiceBulkActions.tsx'
 import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
 import { DriftNotice } from './DriftNotice.tsx'
 import { openExport } from './ExportDialog.tsx'
-import { FollowBranch, usePlaceInGit } from './FollowBranch.tsx'
+import { FollowBranch, useGitOrigin } from './FollowBranch.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { NewTemplateNotice } from './NewTemplateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
@@ -46,12 +46,12 @@ import { StackMounts } from './StackMounts.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 import classes from './StackPage.module.css'
-import { useStacksBlock } from '../people/useOwnStacks.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
 const tabs = ['services', 'logs', 'metrics', 'history'] as const
-const bulkActions = (services: readonly Service[]) => <ServiceBulk services={services} />
+const bulkActions = (services: readonly Service[]) => <ServiceBulkActions services={services} />
 
 export function StackPage() {
   const { stack: name = '', tab } = useParams()
@@ -60,9 +60,9 @@ export function StackPage() {
     () => stackRows(services, networks).find((each) => each.name === name),
     [services, networks, name],
   )
-  const shown = tabs.find((each) => each === tab) ?? 'services'
+  const currentTab = tabs.find((each) => each === tab) ?? 'services'
   const logs = useMemo(() => ({ kind: 'stack', id: name }) as const, [name])
-  if (stack === undefined && shown !== 'history') {
+  if (stack === undefined && currentTab !== 'history') {
     return (
       <NotFound
         kind="stack"
@@ -70,7 +70,7 @@ export function StackPage() {
         list={{ to: address.stacks(connection.id), name: 'stacks' }}
         action={
           <Button component={Link} variant="default" to={address.stackHistory(connection.id, name)}>
-            Look at its history
+            View history
           </Button>
         }
       />
@@ -82,8 +82,8 @@ export function StackPage() {
     return next === 'history' ? address.stackHistory(connection.id, name) : address.stack(connection.id, name)
   }
   return (
-    <DetailPage head={<Head name={name} stack={stack ?? null} connectionId={connection.id} />}>
-      <UnderWay connectionId={connection.id} stack={name} />
+    <DetailPage head={<StackHeader name={name} stack={stack ?? null} connectionId={connection.id} />}>
+      <DeployInProgressNotice connectionId={connection.id} stack={name} />
       {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewTemplateNotice connectionId={connection.id} stack={name} />}
@@ -93,7 +93,7 @@ export function StackPage() {
         <StackMounts connectionId={connection.id} stack={name} services={stack.services} />
       )}
       <DetailTabs
-        current={shown}
+        current={currentTab}
         href={tabHref}
         tabs={[
           {
@@ -107,7 +107,7 @@ export function StackPage() {
           {
             id: 'metrics',
             label: 'Metrics',
-            tools: <MetricsChoices kind="stack" />,
+            tools: <MetricsControls kind="stack" />,
             content: <MetricsPane subject={{ kind: 'stack', id: name }} name={name} />,
           },
           {
@@ -121,29 +121,29 @@ export function StackPage() {
   )
 }
 
-interface PartProps {
+interface StackSectionProps {
   readonly stack: StackRow
   readonly connectionId: string
 }
 
-interface HeadProps {
+interface StackHeaderProps {
   readonly name: string
-  /** Null where it is no more. */
+  /** Null if the stack no longer exists. */
   readonly stack: StackRow | null
   readonly connectionId: string
 }
 
-function Head({ name, stack, connectionId }: HeadProps) {
-  const act = useAct()
+function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
+  const act = useActionDialog()
   const blocked = useBlocked()
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const scopeBlock = useStacksBlock()
   const status = stack === null ? null : stackStatus(stack)
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Stacks', to: address.stacks(connectionId) }}
       title={name}
-      pill={<Pill status={status?.status ?? 'idle'}>{status?.word ?? 'Not there'}</Pill>}
+      pill={<Pill status={status?.status ?? 'idle'}>{status?.word ?? 'Not running'}</Pill>}
       actions={
         <>
           <Button
@@ -188,7 +188,7 @@ function Head({ name, stack, connectionId }: HeadProps) {
                     Export to a stack file…
                   </Menu.Item>
                   <Menu.Item
-                    disabled={(blocked ?? beyond) !== null}
+                    disabled={(blocked ?? scopeBlock) !== null}
                     leftSection={<IconArchive size={15} stroke={1.6} aria-hidden />}
                     onClick={() => backUp({ kind: 'stack', name })}
                   >
@@ -204,8 +204,13 @@ function Head({ name, stack, connectionId }: HeadProps) {
   )
 }
 
-/** A deploy of this stack that is not ended leads to its progress. */
-function UnderWay({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
+function DeployInProgressNotice({
+  connectionId,
+  stack,
+}: {
+  readonly connectionId: string
+  readonly stack: string
+}) {
   const deploy = useOperations().find(
     (each) =>
       each.connectionId === connectionId &&
@@ -219,13 +224,13 @@ function UnderWay({ connectionId, stack }: { readonly connectionId: string; read
     <div className={classes.underWay} role="status">
       <StatusGlyph status="busy" size={14} />
       <span>{deploy.title}.</span>
-      <Link to={`${address.editStack(connectionId, stack)}?${query.toString()}`}>Show its steps</Link>
+      <Link to={`${address.editStack(connectionId, stack)}?${query.toString()}`}>View progress</Link>
     </div>
   )
 }
 
-export function StackFacts({ stack, connectionId }: PartProps) {
-  const place = usePlaceInGit(connectionId, stack.name)
+export function StackFacts({ stack, connectionId }: StackSectionProps) {
+  const gitOrigin = useGitOrigin(connectionId, stack.name)
   return (
     <FactStrip
       facts={[
@@ -238,7 +243,7 @@ export function StackFacts({ stack, connectionId }: PartProps) {
           label: 'Networks',
           value:
             stack.networks.length === 0 ? (
-              'none of its own'
+              'none'
             ) : (
               <Link to={`${address.networks(connectionId)}?stack=${encodeURIComponent(stack.name)}`}>
                 {stack.networks.map((network) => network.name).join(', ')}
@@ -259,12 +264,12 @@ export function StackFacts({ stack, connectionId }: PartProps) {
               },
             ]),
         { label: 'Updated', value: <RelativeTime at={stack.updatedAt} suffix="ago" /> },
-        ...(place === null
+        ...(gitOrigin === null
           ? []
           : [
               {
                 label: 'From Git',
-                value: <FollowBranch connectionId={connectionId} stack={stack.name} place={place} />,
+                value: <FollowBranch connectionId={connectionId} stack={stack.name} origin={gitOrigin} />,
               },
             ]),
       ]}
@@ -272,9 +277,9 @@ export function StackFacts({ stack, connectionId }: PartProps) {
   )
 }
 
-export function StackServices({ stack, connectionId }: PartProps) {
-  const settled = useSettledFigures()
-  const columns = useMemo(() => serviceColumns(connectionId, false, settled), [connectionId, settled])
+export function StackServices({ stack, connectionId }: StackSectionProps) {
+  const sortMetrics = useThrottledMetrics()
+  const columns = useMemo(() => serviceColumns(connectionId, false, sortMetrics), [connectionId, sortMetrics])
   const reason = useCallback((service: Service) => serviceReason(connectionId, service), [connectionId])
   return (
     <DataTable
@@ -288,7 +293,7 @@ export function StackServices({ stack, connectionId }: PartProps) {
 
       href={(service) => address.service(connectionId, service.name)}
       bulk={bulkActions}
-      empty={<EmptyState title="No services">Only networks of this stack are left.</EmptyState>}
+      empty={<EmptyState title="No services">Only this stack’s networks remain.</EmptyState>}
     />
   )
 }

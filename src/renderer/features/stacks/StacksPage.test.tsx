@@ -1,21 +1,21 @@
-// Beside the stacks that run: those that can be had back, and the way to the newest commits of one.
+// Tests the list of removed stacks and drafts, and the notice about new commits.
 import { screen } from '@testing-library/react'
 import { beforeEach, expect, it } from 'vitest'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { draftKey, dropDraft, keepDraft } from './editor/stackDraft.ts'
+import { draftKey, deleteDraft, saveDraft } from './editor/stackDraft.ts'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { source } from '../../../testing/renderer/stackFixtures.ts'
 import { StacksPage } from './StacksPage.tsx'
 
 beforeEach(() => {
-  for (const stack of [null, 'shop']) dropDraft(draftKey('c1', stack))
+  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
 })
 
-it('removed stacks lead to their history and to a new deploy, a draft to its editor', async () => {
-  keepDraft(draftKey('c1', null), { name: 'blog', source: source('services: {}\n'), begun: '' })
+it('lists drafts and removed stacks, with links to view the history and deploy again', async () => {
+  saveDraft(draftKey('c1', null), { name: 'blog', source: source('services: {}\n'), begun: '' })
   const at = '2026-01-01T00:00:00.000Z'
-  drawCluster(<StacksPage />, {
+  renderCluster(<StacksPage />, {
     answers: { 'stacks.removed': () => [{ stack: 'old', number: 3, at, who: 'ada' }] },
   })
   expect(await screen.findByRole('link', { name: 'Deploy old again' })).toHaveAttribute(
@@ -29,18 +29,18 @@ it('removed stacks lead to their history and to a new deploy, a draft to its edi
   expect(screen.getByText('blog')).toBeVisible()
 })
 
-it('new commits lead to their plan after a deploy', async () => {
+it('links to the plan for new commits once the draft is deployed', async () => {
   const files = source('services: {}\n')
   const key = draftKey('c1', 'shop')
-  keepDraft(key, { name: 'shop', source: files, begun: '', operation: 'o1' })
+  saveDraft(key, { name: 'shop', source: files, begun: '', operation: 'o1' })
   const commit = { commit: 'a'.repeat(40), by: 'ada', at: '2026-01-01T00:00:00.000Z', subject: 'three' }
-  const drawn = drawCluster(<NewCommitsNotice connectionId="c1" stack="shop" />, {
+  const view = renderCluster(<NewCommitsNotice connectionId="c1" stack="shop" />, {
     answers: {
       'stacks.newCommits': () => ({ place: { url: '/srv/shop', ref: '', path: '' }, commits: [commit] }),
     },
   })
-  expect(await screen.findByRole('link', { name: 'changes that are not deployed' })).toBeVisible()
-  drawn.operate(operation({ id: 'o1', state: 'converged' }))
+  expect(await screen.findByRole('link', { name: 'undeployed changes' })).toBeVisible()
+  view.emitOperation(operation({ id: 'o1', state: 'converged' }))
   expect(await screen.findByRole('link', { name: 'See the plan' })).toHaveAttribute(
     'href',
     expect.stringContaining('files=newest'),

@@ -1,14 +1,14 @@
-// All stacks of the cluster in one table.
+// Lists the cluster's stacks.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
+import { useThrottledMetrics } from '../../api/metrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
-import { NotRunning } from './NotRunning.tsx'
+import { InactiveStacks } from './InactiveStacks.tsx'
 import { StackPane } from './StackPane.tsx'
 import { stackColumns } from './stackColumns.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
@@ -19,8 +19,8 @@ export function StacksPage() {
   const { connection, services, networks } = useCluster()
   const rows = useMemo(() => stackRows(services, networks), [services, networks])
   const names = useMemo(() => rows.map(nameOf), [rows])
-  const settled = useSettledFigures()
-  const columns = useMemo(() => stackColumns(connection.id, settled), [connection.id, settled])
+  const sortMetrics = useThrottledMetrics()
+  const columns = useMemo(() => stackColumns(connection.id, sortMetrics), [connection.id, sortMetrics])
   const newStack = (
     <Button
       component={Link}
@@ -43,12 +43,12 @@ export function StacksPage() {
       create={newStack}
       empty={
         <EmptyState title="No stacks are running" action={newStack}>
-          A stack is a set of services from one compose file. Begin one here, or deploy one with docker stack
-          deploy and it shows here.
+          A stack is a group of services defined in a Compose file. Create one here. Stacks deployed with
+          docker stack deploy also appear in this list.
         </EmptyState>
       }
     >
-      <NotRunning connectionId={connection.id} live={names} />
+      <InactiveStacks connectionId={connection.id} runningStacks={names} />
     </ListPage>
   )
 }

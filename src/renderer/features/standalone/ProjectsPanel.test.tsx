@@ -1,11 +1,14 @@
-// Compose projects of an engine in no swarm: what runs, what keeps them from being started, the files that are sent.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { ProjectsPanel } from './ProjectsPanel.tsx'
@@ -43,24 +46,24 @@ const shop: ComposeProject = {
   ],
 }
 
-function show(answers: Answers = {}, readOnly = false) {
-  const given = connection({ readOnly })
-  return drawCluster(<ProjectsPanel connection={given} />, {
+function show(answers: FakeHandlers = {}, readOnly = false) {
+  const saved = connection({ readOnly })
+  return renderCluster(<ProjectsPanel connection={saved} />, {
     answers: {
       'standalone.compose': () => ({ command: 'docker compose', version: '2.40.3' }),
       'standalone.projects': () => [shop],
       ...answers,
     },
-    picture: {
-      connection: given,
+    snapshot: {
+      connection: saved,
       synced: false,
-      problem: new AppError('swarm.none', 'This engine is in no swarm.').toData(),
+      problem: new AppError('swarm.none', 'This server is not in a swarm.').toData(),
     },
   })
 }
 
 describe('projects', () => {
-  it('show each container with what the engine says of it', async () => {
+  it('show each container with its Docker status', async () => {
     show()
     const table = await screen.findByRole('table', { name: 'Containers of shop' })
     const rows = within(table).getAllByRole('row').slice(1)
@@ -73,19 +76,19 @@ describe('projects', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('are not started where the machine has no Compose, and it says what to do', async () => {
+  it('cannot be started without Compose, and a hint explains what to do', async () => {
     show({
       'standalone.compose': () =>
         Promise.reject(new AppError('standalone.noCompose', 'There is no Compose on root@h.')),
     })
     expect(await screen.findByText('There is no Compose on root@h.')).toBeVisible()
-    expect(screen.getByText(/Install Compose on that machine/)).toBeVisible()
+    expect(screen.getByText(/Install Compose on the host/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Start a project…' })).toHaveAccessibleDescription(
-      'That machine has no Compose',
+      'Compose is not installed on this host',
     )
   })
 
-  it('stay as they are for a read-only connection', async () => {
+  it('cannot be changed on a read-only connection', async () => {
     show({}, true)
     for (const name of ['Start a project…', 'Update shop…', 'Take shop down…'])
       expect(await screen.findByRole('button', { name })).toHaveAccessibleDescription(
@@ -93,10 +96,10 @@ describe('projects', () => {
       )
   })
 
-  it('say what Compose prints as it comes, and how it ended', async () => {
-    const drawn = show()
+  it('show live Compose output', async () => {
+    const view = show()
     await screen.findByRole('table', { name: 'Containers of shop' })
-    drawn.operate(
+    view.emitOperation(
       operation({
         title: 'Starting shop',
         target: { kind: 'project', id: null, name: 'shop' },
@@ -110,31 +113,31 @@ describe('projects', () => {
   })
 })
 
-describe('starting one', () => {
-  it('holds what was typed, shows what happens, and then brings it up', async () => {
-    const drawn = show({
+describe('starting a project', () => {
+  it('uploads the entered file, shows a preview and starts the project', async () => {
+    const view = show({
       'standalone.hold': () => ({ id: 'held-1', files: 1, bytes: 20 }),
       'standalone.unset': () => [],
       'actions.preview': () => preview({ title: 'Start new?', confirm: 'Start new' }),
       'actions.run': () => operation({ target: { kind: 'project', id: null, name: 'new' } }),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Start a project…' }))
-    const next = await screen.findByRole('button', { name: 'Look what happens' })
+    const next = await screen.findByRole('button', { name: 'Preview' })
     expect(next).toBeDisabled()
-    await userEvent.type(screen.getByLabelText('Name of the project'), 'a b')
-    expect(screen.getByText(/holds letters, digits/)).toBeVisible()
-    await userEvent.clear(screen.getByLabelText('Name of the project'))
-    await userEvent.type(screen.getByLabelText('Name of the project'), 'new')
+    await userEvent.type(screen.getByLabelText('Project name'), 'a b')
+    expect(screen.getByText(/Use only letters, digits/)).toBeVisible()
+    await userEvent.clear(screen.getByLabelText('Project name'))
+    await userEvent.type(screen.getByLabelText('Project name'), 'new')
     await userEvent.click(screen.getByLabelText('compose.yaml'))
     await userEvent.paste('services: {}')
     await userEvent.click(next)
     await userEvent.click(await screen.findByRole('button', { name: 'Start new' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         { connectionId: 'c1', action: { kind: 'compose.up', project: 'new', held: 'held-1' } },
       ]),
     )
-    expect(drawn.inputsOf('standalone.hold')).toEqual([
+    expect(view.inputsOf('standalone.hold')).toEqual([
       {
         source: {
           files: [{ path: 'compose.yaml', text: 'services: {}', encoding: 'utf8' }],
@@ -147,7 +150,7 @@ describe('starting one', () => {
   })
 
   it('asks for the variables that have no value, and sends them with the files', async () => {
-    const drawn = show({
+    const view = show({
       'standalone.hold': () => ({ id: 'held-1', files: 1, bytes: 20 }),
       'standalone.unset': () => ['REDIS_PASSWORD'],
       'actions.preview': () => preview({ title: 'Update shop?', confirm: 'Update shop' }),
@@ -155,30 +158,30 @@ describe('starting one', () => {
     await userEvent.click(await screen.findByRole('button', { name: 'Update shop…' }))
     await userEvent.click(await screen.findByLabelText('compose.yaml'))
     await userEvent.paste('services: {}')
-    await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     const field = await screen.findByLabelText('REDIS_PASSWORD')
     expect(field).toHaveAttribute('type', 'password')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.type(field, 'hunter22')
-    await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     expect(await screen.findByRole('button', { name: 'Update shop' })).toBeVisible()
-    expect(drawn.inputsOf('standalone.unset')).toEqual([
+    expect(view.inputsOf('standalone.unset')).toEqual([
       { connectionId: 'c1', project: 'shop', held: 'held-1' },
     ])
-    expect(drawn.inputsOf('standalone.hold').at(-1)).toMatchObject({
+    expect(view.inputsOf('standalone.hold').at(-1)).toMatchObject({
       source: { env: { REDIS_PASSWORD: 'hunter22' } },
     })
   })
 
-  it('says what is wrong with a folder, and keeps what was typed', async () => {
+  it('shows a folder error and keeps the input', async () => {
     show({
       'stacks.readFolder': () => Promise.reject(new AppError('input.invalid', 'There is no /nowhere here.')),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Start a project…' }))
-    await userEvent.type(await screen.findByLabelText('Name of the project'), 'new')
+    await userEvent.type(await screen.findByLabelText('Project name'), 'new')
     await userEvent.click(screen.getByRole('radio', { name: 'Folder' }))
     await userEvent.type(screen.getByRole('textbox', { name: 'Folder' }), '/nowhere')
-    await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     expect(await screen.findByText('There is no /nowhere here.')).toBeVisible()
     expect(screen.getByRole('textbox', { name: 'Folder' })).toHaveValue('/nowhere')
   })

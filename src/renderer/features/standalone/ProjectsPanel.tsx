@@ -1,4 +1,4 @@
-// Compose projects of an engine that is in no swarm: what runs, starting one from a Compose file, taking one down.
+// Lists, starts and takes down Compose projects on a Docker host that is not in a swarm.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState, useMemo } from 'react'
@@ -15,18 +15,18 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import type { Status } from '../../ui/status.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useBlockedWithoutSwarm } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Standalone.module.css'
 import { StartProjectDialog } from './StartProjectDialog.tsx'
 
-/** Nothing tells of containers here, so they are read again; milliseconds. */
-const everyMs = 3000
+/** There is no event stream for these containers, so they are polled. */
+const POLL_INTERVAL_MS = 3000
 
 export function ProjectsPanel({ connection }: { readonly connection: Connection }) {
   const client = useClient()
@@ -41,15 +41,15 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
     queryKey: [...keys.connection(connection.id), 'standalone', 'projects'],
     queryFn: ({ signal }) => client.standalone.projects({ connectionId: connection.id }, { signal }),
     retry: false,
-    refetchInterval: everyMs,
+    refetchInterval: POLL_INTERVAL_MS,
   })
   const operation = useProjectOperation(connection.id)
-  const noCompose = compose.error === null ? null : errorData(compose.error)
+  const composeError = compose.error === null ? null : errorData(compose.error)
   const reason =
     blocked ??
-    (noCompose?.code === 'standalone.noCompose'
-      ? 'That machine has no Compose'
-      : (noCompose?.message ?? null))
+    (composeError?.code === 'standalone.noCompose'
+      ? 'Compose is not installed on this host'
+      : (composeError?.message ?? null))
   const start = (project?: string) =>
     openDialog(
       project === undefined ? 'Start a project' : `Update ${project}`,
@@ -80,14 +80,15 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
       }
       flush
     >
-      {noCompose !== null && <ErrorNotice error={noCompose} onRetry={() => void compose.refetch()} />}
+      {composeError !== null && <ErrorNotice error={composeError} onRetry={() => void compose.refetch()} />}
       {projects.error !== null && projects.data === undefined && (
         <ErrorNotice error={errorData(projects.error)} onRetry={() => void projects.refetch()} />
       )}
-      {projects.isPending && <LoadingRows label="Reading the projects" rows={2} />}
+      {projects.isPending && <LoadingRows label="Loading projects" rows={2} />}
       {projects.data !== undefined && list.length === 0 && (
         <p className={classes.note}>
-          None yet. A Compose file runs on this one machine without a swarm, by its own Compose.
+          No projects yet. You can run a Compose file on this host without a swarm, using the host’s own
+          Compose.
         </p>
       )}
       <ul className={classes.projects}>
@@ -107,7 +108,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
   )
 }
 
-/** The newest one about a project of this connection. */
+/** The most recent project operation on this connection. */
 function useProjectOperation(connectionId: string): Operation | null {
   const operations = useOperations()
   return (
@@ -124,7 +125,7 @@ interface ProjectProps {
 
 function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
   const { name, containers, running, folder } = project
-  const isWhole = running === containers.length
+  const isFullyRunning = running === containers.length
   const down = () =>
     openDialog(`Take ${name} down`, (control) => (
       <TakeDownDialog connectionId={connectionId} project={name} control={control} />
@@ -132,9 +133,9 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
   return (
     <>
       <div className={classes.projectHead}>
-        <StatusWord status={isWhole ? 'ok' : running === 0 ? 'idle' : 'warn'}>
+        <StatusLabel status={isFullyRunning ? 'ok' : running === 0 ? 'idle' : 'warn'}>
           {running} of {containers.length} running
-        </StatusWord>
+        </StatusLabel>
         <h3>{name}</h3>
         <span className={classes.folder} title={folder}>
           {folder}
@@ -160,7 +161,9 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
           {
             label: 'Status',
             render: (each) => (
-              <StatusWord status={statusOf(each)}>{each.status === '' ? each.state : each.status}</StatusWord>
+              <StatusLabel status={statusOf(each)}>
+                {each.status === '' ? each.state : each.status}
+              </StatusLabel>
             ),
           },
           { label: 'Service', render: (each) => each.service },
@@ -230,7 +233,7 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
   )
 }
 
-// What Compose prints while it works, as it comes, and how it ended.
+// Shows live Compose output and the final result.
 
 function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const client = useClient()
@@ -241,23 +244,23 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const text = operation.log.map((line) => line.text).join('\n')
   useEffect(() => {
     const box = lines.current
-    // What came last is what is read, as in a terminal.
+    // Keep the latest output in view, like a terminal.
     if (box !== null && text !== '') box.scrollTop = box.scrollHeight
   }, [text])
   const stop = () => {
     setStopping(true)
     client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
       setStopping(false)
-      tellFailure(error)
+      notifyError(error)
     })
   }
   return (
     <section className={classes.output} aria-label={operation.title}>
       <div className={classes.outputHead}>
         <span>
-          <StatusWord status={status}>
+          <StatusLabel status={status}>
             {operation.title}: {isRunning ? operation.detail : word}
-          </StatusWord>
+          </StatusLabel>
         </span>
         {isRunning && (
           <Button size="xs" variant="default" disabled={stopping} onClick={stop}>
@@ -266,7 +269,7 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
         )}
       </div>
       {operation.error !== null && <ErrorNotice error={operation.error} />}
-      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls, and the keyboard must reach that */}
+      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be focusable */}
       <pre ref={lines} className={classes.lines} tabIndex={0} aria-label="Output">
         {text}
       </pre>

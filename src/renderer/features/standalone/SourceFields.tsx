@@ -1,16 +1,16 @@
-// Where files come from: typed here, chosen on this computer, a folder of Swarmdeck's machine, or a Git repository.
+// Fields for choosing a file source: pasted text, uploaded files, a folder on Swarmdeck's host or a Git repository.
 import { FileButton, Button, SegmentedControl, Textarea } from '@mantine/core'
 import { GitFields } from '../../ui/GitFields.tsx'
 import { PathInput } from '../../ui/PathInput.tsx'
-import { chosenOf, readFiles, type ChosenFile } from '../stacks/editor/readFiles.ts'
+import { selectionFromFiles, readFiles, type ChosenFile } from '../stacks/editor/readFiles.ts'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import classes from './Standalone.module.css'
 
-export type Kind = 'text' | 'files' | 'folder' | 'git'
+export type SourceKind = 'text' | 'files' | 'folder' | 'git'
 
-/** What is typed and chosen so far, of every kind, so that changing the kind loses nothing. */
+/** Holds the values of all source kinds, so that switching between them loses no input. */
 export interface SourceForm {
-  readonly kind: Kind
+  readonly kind: SourceKind
   readonly text: string
   readonly files: readonly StackFile[]
   readonly folder: string
@@ -29,8 +29,7 @@ export const emptySource: SourceForm = {
   path: '',
 }
 
-/** Whether there is enough to go on. */
-export function isGiven({ kind, text, files, folder, url }: SourceForm): boolean {
+export function hasSource({ kind, text, files, folder, url }: SourceForm): boolean {
   return {
     text: text.trim() !== '',
     files: files.length > 0,
@@ -39,7 +38,7 @@ export function isGiven({ kind, text, files, folder, url }: SourceForm): boolean
   }[kind]
 }
 
-const labels: Readonly<Record<Kind, string>> = {
+const labels: Readonly<Record<SourceKind, string>> = {
   text: 'Text',
   files: 'Files',
   folder: 'Folder',
@@ -48,17 +47,16 @@ const labels: Readonly<Record<Kind, string>> = {
 
 export interface SourceFieldsProps {
   readonly form: SourceForm
-  readonly onChange: (part: Partial<SourceForm>) => void
+  readonly onChange: (patch: Partial<SourceForm>) => void
   readonly onError: (error: unknown) => void
-  /** The kinds that are offered. */
-  readonly kinds: readonly Kind[]
-  /** Of the text field, as in `compose.yaml`. */
+  readonly kinds: readonly SourceKind[]
+  /** For example `compose.yaml`. */
   readonly textLabel: string
   readonly placeholder: string
 }
 
 export function SourceFields({ form, onChange, onError, kinds, textLabel, placeholder }: SourceFieldsProps) {
-  const take = async (chosen: readonly ChosenFile[]) => {
+  const loadFiles = async (chosen: readonly ChosenFile[]) => {
     try {
       const files = await readFiles(chosen)
       if (files.length > 0) onChange({ files })
@@ -69,7 +67,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
   return (
     <>
       <SegmentedControl
-        aria-label="Where the files come from"
+        aria-label="File source"
         value={form.kind}
         onChange={(value) => {
           const kind = kinds.find((each) => each === value)
@@ -96,7 +94,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
             onChange={() => {}}
             inputProps={{
               'aria-label': 'Files',
-              onChange: (event) => void take(chosenOf(event.currentTarget.files ?? []).files),
+              onChange: (event) => void loadFiles(selectionFromFiles(event.currentTarget.files ?? []).files),
             }}
           >
             {(props) => (
@@ -119,7 +117,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
         <PathInput
           kind="folder"
           label="Folder"
-          description="On the machine that Swarmdeck runs on."
+          description="On the computer that runs Swarmdeck."
           placeholder="/home/me/shop"
           value={form.folder}
           onChange={(folder) => onChange({ folder })}

@@ -1,4 +1,4 @@
-// Starts or updates a Compose project: the files are chosen and held first, then what happens is shown and confirmed.
+// Starts or updates a Compose project. The files are uploaded first, then the user confirms a preview.
 import { Switch, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { z } from 'zod'
@@ -16,12 +16,12 @@ import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceOfFiles } from '../stacks/editor/readFiles.ts'
 import { VariablesPanel } from '../stacks/editor/VariablesPanel.tsx'
-import { emptySource, isGiven, SourceFields, type SourceForm } from './SourceFields.tsx'
+import { emptySource, hasSource, SourceFields, type SourceForm } from './SourceFields.tsx'
 
 export interface StartProjectDialogProps {
   readonly connectionId: string
   readonly control: DialogControl
-  /** One that is there already and is updated. */
+  /** The existing project to update. */
   readonly project?: string
 }
 
@@ -36,43 +36,43 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   })
   const { values } = form
   const { name } = values
-  /** Where variables have no value: the files as they were read, to give them one. */
-  const [asked, setAsked] = useState<Asked | null>(null)
+  /** Set while the user is prompted for unset variables. */
+  const [missing, setMissing] = useState<MissingVariables | null>(null)
   const [held, setHeld] = useState<string | null>(null)
   const hold = async () => {
-    const source = asked?.source ?? (await sourceFrom(client, values))
+    const source = missing?.source ?? (await loadSource(client, values))
     const folder = values.kind === 'folder' && values.wholeFolder ? { folder: values.folder } : {}
     const { id } = await client.standalone.hold({ source, ...folder })
     const unset =
-      asked === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
+      missing === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
     if (unset.length === 0) setHeld(id)
-    else setAsked({ source, names: unset })
+    else setMissing({ source, names: unset })
   }
   if (held !== null) {
     return <Confirm connectionId={connectionId} control={control} project={name.trim()} held={held} />
   }
-  if (asked !== null) {
+  if (missing !== null) {
     return (
       <DialogForm
         form={form}
         onSubmit={hold}
-        onCancel={() => setAsked(null)}
-        submitLabel="Look what happens"
+        onCancel={() => setMissing(null)}
+        submitLabel="Preview"
         cancelLabel="Back"
       >
         <p>
-          These have no value, neither in the files nor on that machine. Compose fills in nothing for what
-          stays empty. What is given here is not kept: the next update asks again, unless .env has it.
+          These variables are not set in the files or on the host. Compose uses an empty string for any that
+          you leave blank. Values entered here are not saved, so add them to .env to avoid being asked again.
         </p>
         <VariablesPanel
-          source={asked.source}
-          variables={asked.names.map((each) => ({
+          source={missing.source}
+          variables={missing.names.map((each) => ({
             name: each,
             value: null,
-            from: each in asked.source.env ? 'given' : 'missing',
+            from: each in missing.source.env ? 'given' : 'missing',
             places: [],
           }))}
-          onChange={(source) => setAsked({ ...asked, source })}
+          onChange={(source) => setMissing({ ...missing, source })}
         />
       </DialogForm>
     )
@@ -82,11 +82,11 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
       form={form}
       onSubmit={hold}
       onCancel={control.close}
-      submitLabel="Look what happens"
-      disabled={!form.isValid || !isGiven(values)}
+      submitLabel="Preview"
+      disabled={!form.isValid || !hasSource(values)}
     >
       <TextInput
-        label="Name of the project"
+        label="Project name"
         placeholder="shop"
         {...form.text('name')}
         disabled={project !== undefined}
@@ -103,7 +103,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
       />
       {values.kind === 'folder' && (
         <Switch
-          label="Send the whole folder, for builds and mounts beside the file"
+          label="Send the whole folder, for builds and relative mounts"
           {...form.checkbox('wholeFolder')}
         />
       )}
@@ -111,7 +111,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   )
 }
 
-interface Asked {
+interface MissingVariables {
   readonly source: StackSource
   readonly names: readonly string[]
 }
@@ -140,7 +140,7 @@ function Confirm({ connectionId, control, project, held }: ConfirmProps) {
   )
 }
 
-async function sourceFrom(client: Client, form: SourceForm): Promise<StackSource> {
+async function loadSource(client: Client, form: SourceForm): Promise<StackSource> {
   const { kind, text, files, folder, url, ref, path } = form
   if (kind === 'folder') return client.stacks.readFolder({ path: folder })
   if (kind === 'git') return client.stacks.readGit({ url, ref, path })
@@ -154,8 +154,8 @@ async function sourceFrom(client: Client, form: SourceForm): Promise<StackSource
   }
   const source = sourceOfFiles(files)
   if (source === null)
-    throw new AppError('input.invalid', 'There is no YAML file among them.', {
-      hint: 'Choose the compose file too, as in docker-compose.yml.',
+    throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
+      hint: 'Include the Compose file, for example docker-compose.yml.',
     })
   return source
 }

@@ -6,7 +6,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { share } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { MigrateDialog } from './MigrateDialog.tsx'
 
 const data: Volume = {
@@ -21,7 +21,7 @@ const data: Volume = {
   failures: [],
 }
 
-const control = { setTitle: () => {}, close: () => {}, hold: () => {} }
+const control = { setTitle: () => {}, close: () => {}, setLocked: () => {} }
 const nfs = (path: string, version: '3' | '4.2') => share.parse({ kind: 'nfs', server: 'nas', path, version })
 const on = (hostname: string): NodeVolume => ({
   nodeId: hostname,
@@ -39,9 +39,9 @@ const profiles = [
   { id: 'inner', name: 'Its folder', share: nfs('/srv/data/web', '4.2'), password: 'none' },
 ]
 
-it('a new name that a node has a volume of already is told at its field', async () => {
+it('shows a name conflict on the name field', async () => {
   const taken = 'node1 has a volume data-2 already: the copy would mix with what is in it.'
-  drawCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
+  renderCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
     answers: {
       'volumes.profiles': () => [],
       'volumes.image': () => ({ image: 'busybox' }),
@@ -55,21 +55,21 @@ it('a new name that a node has a volume of already is told at its field', async 
   )
 })
 
-it('a share that is only mounted otherwise is not copied; a copy into itself is refused at its field', async () => {
+it('disables copying for the same share, and shows a nested copy error on its field', async () => {
   const refused = 'nas:/srv/data/web lies within nas:/srv/data: the copy would go into itself.'
-  const asked: ActionInput[] = []
+  const previewed: ActionInput[] = []
   const shared = { ...data, kind: 'nfs', on: [on('node1'), on('node2')] }
-  drawCluster(<MigrateDialog connectionId="c1" volume={shared} control={control} />, {
+  renderCluster(<MigrateDialog connectionId="c1" volume={shared} control={control} />, {
     answers: {
       'volumes.profiles': () => profiles,
       'volumes.image': () => ({ image: 'busybox' }),
       'actions.preview': ({ action }: { readonly action: ActionInput }) => {
-        asked.push(action)
+        previewed.push(action)
         throw new AppError('input.invalid', refused, { field: 'copy' })
       },
     },
   })
-  const copy = screen.getByRole('checkbox', { name: 'Copy what is in it' })
+  const copy = screen.getByRole('checkbox', { name: 'Copy the data' })
   const choose = async (name: string): Promise<void> => {
     await userEvent.click(screen.getByRole('combobox', { name: 'Source' }))
     await userEvent.click(await screen.findByRole('option', { name }))
@@ -77,25 +77,25 @@ it('a share that is only mounted otherwise is not copied; a copy into itself is 
   await choose('The same, newer')
   expect(copy).not.toBeChecked()
   expect(copy).toBeDisabled()
-  expect(screen.getByText('Both lie in the same place: nothing is copied.')).toBeVisible()
-  expect(screen.queryByRole('textbox', { name: 'Image that copies' })).toBeNull()
-  await waitFor(() => expect(asked.at(-1)).toMatchObject({ copy: false }))
+  expect(screen.getByText('Both volumes point to the same location, so nothing is copied.')).toBeVisible()
+  expect(screen.queryByRole('textbox', { name: 'Helper image for the copy' })).toBeNull()
+  await waitFor(() => expect(previewed.at(-1)).toMatchObject({ copy: false }))
 
   await choose('Its folder')
   expect(copy).toBeChecked()
-  // Both nodes have the same files: there is none to choose.
-  expect(screen.queryByRole('combobox', { name: /From the node/ })).toBeNull()
+  // Both nodes see the same files, so there is no source node to choose.
+  expect(screen.queryByRole('combobox', { name: /Copy from node/ })).toBeNull()
   await waitFor(() => expect(copy).toHaveAccessibleDescription(refused))
 })
 
 it('appends a sub-folder to the share, and offers to create it', async () => {
-  const asked: ActionInput[] = []
-  drawCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
+  const previewed: ActionInput[] = []
+  renderCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
     answers: {
       'volumes.profiles': () => profiles,
       'volumes.image': () => ({ image: 'busybox' }),
       'actions.preview': ({ action }: { readonly action: ActionInput }) => {
-        asked.push(action)
+        previewed.push(action)
         throw new AppError('input.invalid', 'Refused.')
       },
     },
@@ -105,7 +105,7 @@ it('appends a sub-folder to the share, and offers to create it', async () => {
   const folder = screen.getByRole('textbox', { name: 'Folder in the share' })
   await userEvent.type(folder, '/a/b/')
   await waitFor(() =>
-    expect(asked.at(-1)).toMatchObject({ options: { device: ':/srv/data/a/b' }, createFolder: true }),
+    expect(previewed.at(-1)).toMatchObject({ options: { device: ':/srv/data/a/b' }, createFolder: true }),
   )
   await userEvent.type(folder, '..')
   expect(folder).toBeInvalid()

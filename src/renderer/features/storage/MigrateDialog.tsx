@@ -1,9 +1,9 @@
-// Other options for what uses a volume: what the new one is made of, whether its contents come along, what goes.
+// Moves a volume's services to a new volume, optionally copying the data and removing the old volume.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
-import { passwordPlace, shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { passwordPlaceholder, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
@@ -11,7 +11,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { shareProfilesQuery, testImageQuery } from './shareQueries.ts'
 import classes from './Storage.module.css'
-import { dataPlaces } from './volumeWords.ts'
+import { getDataLocations } from './volumeLabels.ts'
 
 export interface MigrateDialogProps {
   readonly connectionId: string
@@ -25,16 +25,16 @@ export function nextName(name: string): string {
   return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
 }
 
-/** Without empty parts; null if it leaves the share. */
+/** Drops empty segments. Returns null for `.` or `..`, which could escape the share. */
 function folderPath(typed: string): string | null {
-  const parts = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
-  return parts.some((part) => part === '.' || part === '..') ? null : parts.join('/')
+  const segments = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
+  return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')
 }
 
 export function MigrateDialog({ connectionId, volume, control }: MigrateDialogProps) {
   const client = useClient()
   const profiles = useQuery(shareProfilesQuery(client))
-  const found = useQuery(testImageQuery(client, connectionId))
+  const imageQuery = useQuery(testImageQuery(client, connectionId))
   const form = useFormState({
     initial: {
       name: nextName(volume.name),
@@ -47,7 +47,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
       stopFirst: true,
       removeOld: false,
     },
-    suggested: { image: found.data?.image ?? '' },
+    suggested: { image: imageQuery.data?.image ?? '' },
   })
   const { name, to, typedFolder, mayCreate, copy, copyFrom, image, stopFirst, removeOld } = form.values
   const profile = profiles.data?.find(({ id }) => id === to) ?? null
@@ -55,30 +55,32 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
   const hasFolder = folder !== null && folder !== ''
   const createFolder = hasFolder && mayCreate
   const share =
-    profile === null ? {} : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace)
+    profile === null
+      ? {}
+      : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
   const options = hasFolder
     ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
     : share
-  const places = dataPlaces(volume.on)
-  const [next] = dataPlaces([{ nodeId: '', driver: 'local', options }])
-  const isInPlace = profile !== null && places.length === 1 && places[0] === next
-  const copies = copy && !isInPlace
-  const chooses = copies && profile !== null && places.length > 1
+  const locations = getDataLocations(volume.on)
+  const [next] = getDataLocations([{ nodeId: '', driver: 'local', options }])
+  const isInPlace = profile !== null && locations.length === 1 && locations[0] === next
+  const willCopy = copy && !isInPlace
+  const needsSourceNode = willCopy && profile !== null && locations.length > 1
   const action: ActionInput = {
     kind: 'volume.migrate',
     volume: volume.name,
     name: name.trim(),
     options,
     ...(profile === null ? {} : { profile: profile.id }),
-    copy: copies,
-    ...(chooses && copyFrom !== null ? { copyFrom: [copyFrom] } : {}),
-    ...(copies ? { image, stopFirst } : {}),
+    copy: willCopy,
+    ...(needsSourceNode && copyFrom !== null ? { copyFrom: [copyFrom] } : {}),
+    ...(willCopy ? { image, stopFirst } : {}),
     ...(createFolder ? { image, createFolder } : {}),
     removeOld,
   }
-  const nameFault =
+  const nameError =
     name.trim() === volume.name
-      ? 'The new volume needs another name.'
+      ? 'The new volume needs a different name.'
       : validateAction(action).errors?.['name']
   return (
     <DraftActionForm
@@ -88,7 +90,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
       onClose={control.close}
       confirm={`Migrate ${volume.name}`}
       provisional={`Migrate ${volume.name}`}
-      isReady={nameFault === undefined && folder !== null && (!copies || image !== '')}
+      isReady={nameError === undefined && folder !== null && (!willCopy || image !== '')}
     >
       {({ refusal }) => (
         <div className={classes.form}>
@@ -96,21 +98,21 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             <TextInput
               label="New name"
               {...form.text('name')}
-              error={nameFault ?? (refusal?.field === 'name' ? refusal.message : undefined)}
+              error={nameError ?? (refusal?.field === 'name' ? refusal.message : undefined)}
               spellCheck={false}
               data-autofocus
             />
             <Select
               label="Source"
               data={[
-                { value: 'local', label: 'Each node’s own disk' },
+                { value: 'local', label: 'Local disk on each node' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
               {...form.select('to')}
             />
           </div>
           {(profiles.data?.length ?? 0) === 0 && (
-            <p className={classes.words}>Save an NFS or CIFS share first to migrate to it.</p>
+            <p className={classes.description}>Save an NFS or CIFS share first to migrate to it.</p>
           )}
           {profile !== null && (
             <TextInput
@@ -125,24 +127,26 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             <Checkbox label="Create the folder if it does not exist" {...form.checkbox('mayCreate')} />
           )}
           <Checkbox
-            label="Copy what is in it"
-            description={isInPlace ? 'Both lie in the same place: nothing is copied.' : undefined}
+            label="Copy the data"
+            description={
+              isInPlace ? 'Both volumes point to the same location, so nothing is copied.' : undefined
+            }
             error={refusal?.field === 'copy' ? refusal.message : undefined}
             {...form.checkbox('copy')}
-            checked={copies}
+            checked={willCopy}
             disabled={volume.on.length === 0 || isInPlace}
           />
-          {copies && (
+          {willCopy && (
             <>
-              {chooses && (
+              {needsSourceNode && (
                 <Select
-                  label="From the node whose data is the right one"
+                  label="Copy from node"
                   data={volume.on.map(({ nodeId, hostname }) => ({ value: nodeId, label: hostname }))}
                   {...form.field('copyFrom')}
                 />
               )}
               <Checkbox label="Stop its services until the copy is done" {...form.checkbox('stopFirst')} />
-              <TextInput label="Image that copies" {...form.text('image')} spellCheck={false} />
+              <TextInput label="Helper image for the copy" {...form.text('image')} spellCheck={false} />
             </>
           )}
           <Checkbox label={`Remove ${volume.name} at the end`} {...form.checkbox('removeOld')} />

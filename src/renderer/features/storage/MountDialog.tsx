@@ -1,15 +1,15 @@
-// One more mount of a service that runs: which volume, of what, where in its containers.
+// Adds a volume mount to a running service.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { containerPath } from '../../../shared/model/serviceSpec.ts'
 import { volumeName } from '../../../shared/actions/storage.ts'
-import { passwordPlace, shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { passwordPlaceholder, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { searched } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { shareProfilesQuery } from './shareQueries.ts'
@@ -18,28 +18,28 @@ import classes from './Storage.module.css'
 export interface MountDialogProps {
   readonly connectionId: string
   readonly control: DialogControl
-  /** Names to choose from where no `service` is given. */
+  /** The choices to offer if `service` is not set. */
   readonly services?: readonly string[]
   readonly service?: string
-  /** Which one; asked where left out. */
+  /** If omitted, the dialog asks for the volume. */
   readonly volume?: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
-    /** Whose kept password goes where the options hold a masked one. */
+    /** The share profile whose saved password replaces the masked password in `options`. */
     readonly profile?: string | undefined
   }
 }
 
-const asItIs = ''
+const defaultSource = ''
 const requiredFields = z.object({ service: z.string().min(1), name: volumeName, target: containerPath })
 
-export function MountDialog({ connectionId, control, services = [], ...given }: MountDialogProps) {
+export function MountDialog({ connectionId, control, services = [], ...preset }: MountDialogProps) {
   const profiles = useQuery(shareProfilesQuery(useClient()))
   const form = useFormState({
     initial: {
-      service: given.service ?? '',
-      name: given.volume?.name ?? '',
-      of: asItIs,
+      service: preset.service ?? '',
+      name: preset.volume?.name ?? '',
+      of: defaultSource,
       target: '',
       readOnly: false,
     },
@@ -55,43 +55,43 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
     name,
     target: target.trim(),
     readOnly,
-    ...(given.volume !== undefined
+    ...(preset.volume !== undefined
       ? {
-          options: given.volume.options,
-          ...(given.volume.profile === undefined ? {} : { profile: given.volume.profile }),
+          options: preset.volume.options,
+          ...(preset.volume.profile === undefined ? {} : { profile: preset.volume.profile }),
         }
       : profile === null
         ? { options: {} }
         : {
-            options: shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace),
+            options: shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder),
             profile: profile.id,
           }),
   }
   const provisional =
-    given.volume === undefined ? `Mount a volume in ${service}` : `Mount ${name} in a service`
+    preset.volume === undefined ? `Mount a volume in ${service}` : `Mount ${name} in a service`
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={action}
       onTitle={control.setTitle}
       onClose={control.close}
-      confirm={name === '' ? 'Mount it' : `Mount ${name}`}
+      confirm={name === '' ? 'Mount volume' : `Mount ${name}`}
       provisional={provisional}
       isReady={form.isValid}
     >
       <div className={classes.form}>
-        {given.service === undefined && (
+        {preset.service === undefined && (
           <Select
             label="Service"
-            placeholder="Choose one"
+            placeholder="Choose a service"
             data={[...services]}
             {...form.select('service')}
             value={service === '' ? null : service}
-            {...searched}
+            {...searchableSelectProps}
             data-autofocus
           />
         )}
-        {given.volume === undefined && (
+        {preset.volume === undefined && (
           <div className={classes.pair}>
             <TextInput
               label="Volume"
@@ -103,14 +103,19 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             <Select
               label="Source"
               data={[
-                { value: asItIs, label: 'As it is, else local' },
+                { value: defaultSource, label: 'Existing volume, or local' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
               {...form.select('of')}
             />
           </div>
         )}
-        <TextInput label="In the container" placeholder="/data" {...form.text('target')} spellCheck={false} />
+        <TextInput
+          label="Path in the container"
+          placeholder="/data"
+          {...form.text('target')}
+          spellCheck={false}
+        />
         <Checkbox label="Read only" {...form.checkbox('readOnly')} />
       </div>
     </DraftActionForm>

@@ -1,6 +1,5 @@
-// The pages of Storage, as tabs beside the title.
 import { NavLink } from 'react-router'
-import { capital } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import classes from '../../ui/PageTabs.module.css'
@@ -12,11 +11,11 @@ export function StorageTabs() {
     ({ health }) => health?.ongoing.find(({ kind }) => kind === 'notBackedUp')?.text,
   )
   return (
-    <nav className={classes.tabs} aria-label="Pages of the storage">
+    <nav className={classes.tabs} aria-label="Storage pages">
       <NavLink to={address.storage(connectionId)} end>
         Volumes
       </NavLink>
-      <NavLink to={address.backups(connectionId)} title={missing && capital(missing)}>
+      <NavLink to={address.backups(connectionId)} title={missing && capitalize(missing)}>
         Backups
         {missing !== undefined && <StatusGlyph status="warn" size={13} />}
       </NavLink>

@@ -1,4 +1,4 @@
-// What becomes of a volume that was described: part of a stack, a mount of a service that runs, or made on chosen nodes.
+// The ways to use a new volume: add it to a stack file, mount it in a service, or create it on nodes.
 import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { z } from 'zod'
@@ -13,31 +13,30 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { MountDialog } from './MountDialog.tsx'
-import { useInStack } from './useInStack.tsx'
+import { useAddToStack } from './useAddToStack.tsx'
 import classes from './Storage.module.css'
 
 type Options = Readonly<Record<string, string>>
 
 export interface UseVolumeProps {
-  /** Null while the share is not described yet. */
+  /** Null until the share form is valid. */
   readonly options: Options | null
-  /** Whose kept password goes where the options hold a masked one. */
+  /** The share profile whose saved password replaces the masked password in `options`. */
   readonly profile: string | undefined
-  /** As typed, for the variable of a stack’s file. */
+  /** The typed password, which becomes a stack variable. */
   readonly password: string
-  /** Why the share may not work, as far as it was tried. */
-  readonly doubt?: string | null
-  /** What has to be done before it is used; null: nothing. */
-  readonly owed?: string | null
-  /** The user goes on without that. */
-  readonly onWaive?: () => void
+  /** Set if the share is untested or failed its test. */
+  readonly warning?: string | null
+  /** Set if the share must be tested before it can be used. */
+  readonly blockedReason?: string | null
+  readonly onSkipTest?: () => void
 }
 
-const ways = [
+const targetChoices = [
   { value: 'stack', label: 'In a stack' },
   { value: 'service', label: 'In a service' },
   { value: 'nodes', label: 'On nodes' },
@@ -49,9 +48,9 @@ export function UseVolume({
   options,
   profile,
   password,
-  doubt = null,
-  owed = null,
-  onWaive,
+  warning = null,
+  blockedReason = null,
+  onSkipTest,
 }: UseVolumeProps) {
   const form = useFormState({
     initial: { way: 'stack', name: '' },
@@ -59,65 +58,63 @@ export function UseVolume({
     quietIfEmpty: ['name'],
   })
   const { way } = form.values
-  const part = {
+  const sectionProps = {
     name: form.data?.name ?? 'data',
     options: options ?? {},
     profile,
     password,
-    missing: options === null ? 'The share is not described yet' : form.isValid ? owed : 'Give it a name',
+    disabledReason:
+      options === null
+        ? 'Enter the share’s details first'
+        : form.isValid
+          ? blockedReason
+          : 'Enter a volume name',
   }
   return (
-    <Panel title="Use it">
+    <Panel title="Use the volume">
       <div className={classes.form}>
-        <TextInput
-          label="Name of the volume"
-          placeholder="shop_data"
-          {...form.text('name')}
-          spellCheck={false}
-        />
-        <SegmentedControl aria-label="Where it is used" data={ways} {...form.field('way')} />
-        {doubt !== null && (
-          <div className={classes.doubt}>
-            <StatusWord status="warn">{doubt}</StatusWord>
-            {owed !== null && (
-              <Button size="compact-xs" variant="subtle" onClick={onWaive}>
-                Go on without a test
+        <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
+        <SegmentedControl aria-label="Where it is used" data={targetChoices} {...form.field('way')} />
+        {warning !== null && (
+          <div className={classes.warning}>
+            <StatusLabel status="warn">{warning}</StatusLabel>
+            {blockedReason !== null && (
+              <Button size="compact-xs" variant="subtle" onClick={onSkipTest}>
+                Continue without testing
               </Button>
             )}
           </div>
         )}
-        {way === 'stack' && <InStack {...part} isDescribed={options !== null} />}
-        {way === 'service' && <InService {...part} />}
-        {way === 'nodes' && <OnNodes {...part} />}
+        {way === 'stack' && <InStack {...sectionProps} isDescribed={options !== null} />}
+        {way === 'service' && <InService {...sectionProps} />}
+        {way === 'nodes' && <OnNodes {...sectionProps} />}
       </div>
     </Panel>
   )
 }
 
-interface PartProps {
+interface SectionProps {
   readonly name: string
   readonly options: Options
   readonly profile: string | undefined
   readonly password: string
-  /** Why it cannot be used yet; null: it can. */
-  readonly missing: string | null
+  readonly disabledReason: string | null
 }
 
-/** With the entry in a stack’s file the nodes make the volume by themselves when a task starts there. */
 function InStack({
   name,
   options,
   password,
-  missing,
+  disabledReason,
   isDescribed,
-}: PartProps & { readonly isDescribed: boolean }) {
+}: SectionProps & { readonly isDescribed: boolean }) {
   const { connection } = useCluster()
-  const putInStack = useInStack(connection.id)
+  const putInStack = useAddToStack(connection.id)
   const yaml = volumeYaml(name, options)
   return (
     <>
-      <p className={classes.words}>
-        It stands in the stack’s file, and each node makes it by itself when a task starts there.
+      <p className={classes.description}>
+        Declare the volume in the stack’s file. Each node creates it automatically when a task starts there.
       </p>
       {isDescribed && (
         <div className={classes.yamlBox}>
@@ -128,7 +125,7 @@ function InStack({
         </div>
       )}
       <div>
-        <DisabledReason reason={missing}>
+        <DisabledReason reason={disabledReason}>
           <Button onClick={() => putInStack({ name, options, password })}>Use in a stack…</Button>
         </DisabledReason>
       </div>
@@ -136,10 +133,10 @@ function InStack({
   )
 }
 
-function InService({ name, options, profile, missing }: PartProps) {
+function InService({ name, options, profile, disabledReason }: SectionProps) {
   const { connection, services } = useCluster()
   const blocked = useBlocked('cluster')
-  const none = services.length === 0 ? 'No service runs here yet' : null
+  const noServicesReason = services.length === 0 ? 'This cluster has no services yet' : null
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
       <MountDialog
@@ -151,9 +148,9 @@ function InService({ name, options, profile, missing }: PartProps) {
     ))
   return (
     <>
-      <p className={classes.words}>A service that runs gets it as one more mount; its tasks restart.</p>
+      <p className={classes.description}>Mount the volume in an existing service. This restarts its tasks.</p>
       <div>
-        <DisabledReason reason={blocked ?? missing ?? none}>
+        <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
           <Button onClick={mount}>Mount in a service…</Button>
         </DisabledReason>
       </div>
@@ -161,13 +158,13 @@ function InService({ name, options, profile, missing }: PartProps) {
   )
 }
 
-function OnNodes({ name, options, profile, missing }: PartProps) {
+function OnNodes({ name, options, profile, disabledReason }: SectionProps) {
   const { nodes } = useCluster()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('cluster')
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
-  const chosen = nodes.flatMap(({ id }) => (left.has(id) ? [] : id))
-  const wish = {
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const chosen = nodes.flatMap(({ id }) => (excluded.has(id) ? [] : id))
+  const action = {
     kind: 'volume.create',
     name,
     nodes: chosen,
@@ -175,24 +172,26 @@ function OnNodes({ name, options, profile, missing }: PartProps) {
     ...(profile === undefined ? {} : { profile }),
   } as const
   const toggle = (id: string) =>
-    setLeft((before) => {
+    setExcluded((before) => {
       const next = new Set(before)
       if (!next.delete(id)) next.add(id)
       return next
     })
   return (
     <>
-      <p className={classes.words}>It is made there now. Services and containers mount it by its name.</p>
+      <p className={classes.description}>
+        Create the volume now. Services and containers can then mount it by name.
+      </p>
       <fieldset className={classes.nodes}>
-        <legend className={classes.words}>On these nodes</legend>
+        <legend className={classes.description}>On these nodes</legend>
         {nodes.map(({ id, hostname }) => (
-          <Checkbox key={id} label={hostname} checked={!left.has(id)} onChange={() => toggle(id)} />
+          <Checkbox key={id} label={hostname} checked={!excluded.has(id)} onChange={() => toggle(id)} />
         ))}
       </fieldset>
-      <CommandLine commands={commandLine({ ...wish, driver: 'local', labels: {} })} />
+      <CommandLine commands={commandLine({ ...action, driver: 'local', labels: {} })} />
       <div>
-        <DisabledReason reason={blocked ?? missing ?? (chosen.length === 0 ? 'Choose a node' : null)}>
-          <Button onClick={() => act(wish)}>Create on nodes…</Button>
+        <DisabledReason reason={blocked ?? disabledReason ?? (chosen.length === 0 ? 'Choose a node' : null)}>
+          <Button onClick={() => act(action)}>Create on nodes…</Button>
         </DisabledReason>
       </div>
     </>

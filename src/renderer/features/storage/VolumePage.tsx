@@ -1,4 +1,4 @@
-// One volume by name: on which nodes it is, with its options side by side, who uses it, which mounts fail.
+// A volume's details: its nodes and options, the services that use it, and failed mounts.
 import { Button } from '@mantine/core'
 import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -7,7 +7,7 @@ import type { Volume } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -21,21 +21,21 @@ import { formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { sourcesOf } from '../backups/backupWords.ts'
+import { sourcesOf } from '../backups/backupLabels.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { FailedMounts } from './FailedMounts.tsx'
 import { MigrateDialog } from './MigrateDialog.tsx'
 import { MountDialog } from './MountDialog.tsx'
-import { NodesMissing } from '../nodes/NodesMissing.tsx'
-import { readingWords } from '../nodes/nodeWords.ts'
+import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
+import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import classes from './Storage.module.css'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
-import { useInStack } from './useInStack.tsx'
+import { useAddToStack } from './useAddToStack.tsx'
 import { useVolumes } from './useVolumes.ts'
-import { kindWord, sourceOf, volumeStatus } from './volumeWords.ts'
-import { useStacksBlock } from '../people/useOwnStacks.ts'
+import { formatVolumeKind, sourceOf, volumeStatus } from './volumeLabels.ts'
+import { useStacksBlock } from '../people/useStackScope.ts'
 
 export function VolumePage() {
   const { volume: name = '' } = useParams()
@@ -51,9 +51,14 @@ export function VolumePage() {
           reference={name}
           list={{ to: address.storage(connectionId), name: 'volumes' }}
         >
-          No node that answered has it and no service mounts it. It may have been removed meanwhile.
+          No reachable node has this volume, and no service mounts it. It may have been removed.
         </NotFound>
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="volumes"
+          onRetry={again}
+        />
       </Page>
     )
   }
@@ -61,14 +66,19 @@ export function VolumePage() {
     return (
       <DetailPage
         scrolls
-        head={<DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title={name} />}
-        loading={readingWords(reading?.nodes ?? [])}
+        head={<DetailHeader crumb={{ label: 'Storage', to: address.storage(connectionId) }} title={name} />}
+        loading={formatReadProgress(reading?.nodes ?? [])}
         error={reading === null ? error : null}
         errorTitle="The volumes could not be read."
         onRetry={again}
       >
         {reading !== null && (
-          <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+          <UnreachableNodesNotice
+            connectionId={connectionId}
+            nodes={reading.nodes}
+            subject="volumes"
+            onRetry={again}
+          />
         )}
       </DetailPage>
     )
@@ -76,23 +86,28 @@ export function VolumePage() {
   return (
     <DetailPage
       scrolls
-      head={<Head connectionId={connectionId} volume={volume} isWhole={reading?.ended ?? false} />}
+      head={<VolumeHeader connectionId={connectionId} volume={volume} isComplete={reading?.ended ?? false} />}
     >
       {reading !== null && (
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+        <UnreachableNodesNotice
+          connectionId={connectionId}
+          nodes={reading.nodes}
+          subject="volumes"
+          onRetry={again}
+        />
       )}
-      <Parts
+      <VolumeDetails
         connectionId={connectionId}
         volume={volume}
-        isWhole={reading?.ended ?? false}
-        counting={sizes && isReading}
-        onCount={() => (sizes ? again() : setSizes(true))}
+        isComplete={reading?.ended ?? false}
+        isMeasuring={sizes && isReading}
+        onMeasure={() => (sizes ? again() : setSizes(true))}
       />
     </DetailPage>
   )
 }
 
-/** The same beside the list of volumes. */
+/** Shows the same details in the volume list's side pane. */
 export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const connectionId = useConnectionId()
   const [sizes, setSizes] = useState(false)
@@ -107,18 +122,18 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
       isBeside={isBeside}
       onClose={onClose}
     >
-      <Parts
+      <VolumeDetails
         connectionId={connectionId}
         volume={volume}
-        isWhole={reading?.ended ?? false}
-        counting={sizes && isReading}
-        onCount={() => (sizes ? again() : setSizes(true))}
+        isComplete={reading?.ended ?? false}
+        isMeasuring={sizes && isReading}
+        onMeasure={() => (sizes ? again() : setSizes(true))}
       />
     </PaneFrame>
   )
 }
 
-function Parts(props: VolumeOnNodesProps) {
+function VolumeDetails(props: VolumeOnNodesProps) {
   const { connectionId, volume } = props
   return (
     <>
@@ -132,28 +147,32 @@ function Parts(props: VolumeOnNodesProps) {
   )
 }
 
-interface PartProps {
+interface VolumeHeaderProps {
   readonly connectionId: string
   readonly volume: Volume
 }
 
-function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole: boolean }) {
-  const act = useAct()
-  const blocked = useBlocked() ?? (isWhole ? null : 'The nodes are still being read')
+function VolumeHeader({
+  connectionId,
+  volume,
+  isComplete,
+}: VolumeHeaderProps & { readonly isComplete: boolean }) {
+  const act = useActionDialog()
+  const blocked = useBlocked() ?? (isComplete ? null : 'The nodes are still being read')
   const { status, word } = volumeStatus(volume)
   const { name, on } = volume
-  const nowhere = on.length === 0 ? 'No node that can be reached has it' : null
+  const noNodeReason = on.length === 0 ? 'No reachable node has this volume' : null
   const migrate = () =>
     openDialog(
       `Migrate ${name}`,
       (control) => <MigrateDialog connectionId={connectionId} volume={volume} control={control} />,
       620,
     )
-  const putInStack = useInStack(connectionId)
+  const putInStack = useAddToStack(connectionId)
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const accessBlock = useStacksBlock()
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Storage', to: address.storage(connectionId) }}
       title={name}
       pill={<Pill status={status}>{word}</Pill>}
@@ -172,7 +191,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
           >
             Use in a stack…
           </Button>
-          <DisabledReason reason={beyond ?? blocked ?? nowhere}>
+          <DisabledReason reason={accessBlock ?? blocked ?? noNodeReason}>
             <Button
               variant="default"
               leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
@@ -181,7 +200,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
               Back up…
             </Button>
           </DisabledReason>
-          <DisabledReason reason={blocked ?? beyond}>
+          <DisabledReason reason={blocked ?? accessBlock}>
             <Button
               variant="default"
               leftSection={<IconArrowsRightLeft size={14} stroke={1.6} aria-hidden />}
@@ -190,7 +209,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
               Migrate…
             </Button>
           </DisabledReason>
-          <DisabledReason reason={blocked ?? nowhere}>
+          <DisabledReason reason={blocked ?? noNodeReason}>
             <Button
               variant="default"
               color="red"
@@ -213,14 +232,14 @@ function Facts({ volume }: { readonly volume: Volume }) {
   return (
     <FactStrip
       facts={[
-        { label: 'Kind', value: kindWord(volume.kind) },
+        { label: 'Kind', value: formatVolumeKind(volume.kind) },
         {
           label: 'Source',
-          value: source === null ? 'the node’s own disk' : <code className={typography.mono}>{source}</code>,
+          value: source === null ? 'local disk' : <code className={typography.mono}>{source}</code>,
         },
         {
           label: 'On',
-          value: volume.on.length === 0 ? 'no node that answered' : formatPlural(volume.on.length, 'node'),
+          value: volume.on.length === 0 ? 'no reachable node' : formatPlural(volume.on.length, 'node'),
         },
         {
           label: 'Mounted by',
@@ -235,18 +254,16 @@ function Facts({ volume }: { readonly volume: Volume }) {
   )
 }
 
-// The services that mount a volume: where, how, with which options; each can be taken out.
-
 interface VolumeServicesProps {
   readonly connectionId: string
   readonly volume: Volume
 }
 
 function VolumeServices({ connectionId, volume: { name, services } }: VolumeServicesProps) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const cannotMount = useBlocked('cluster')
-  const names = useClusterSelect((picture) => picture.services).map((service) => service.name)
+  const names = useClusterSelect((state) => state.services).map((service) => service.name)
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
       <MountDialog
@@ -273,16 +290,16 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
         scrollLabel="How each service mounts it"
         rows={services}
         rowId={(service) => `${service.id} ${service.target}`}
-        empty="No service names it. Containers outside of services may use it all the same."
+        empty="No service mounts this volume. Standalone containers may still use it."
         columns={[
           {
             label: 'Service',
             render: (service) => <Link to={address.service(connectionId, service.name)}>{service.name}</Link>,
           },
-          { label: 'At', render: (service) => <code>{service.target}</code> },
+          { label: 'Path', render: (service) => <code>{service.target}</code> },
           { label: 'Access', render: (service) => (service.readOnly ? 'read only' : 'read and write') },
           {
-            label: 'Makes it with',
+            label: 'Options',
             render: (service) =>
               Object.keys(service.options).length === 0 ? (
                 <Dash label="no options" />

@@ -1,4 +1,5 @@
-// A terminal on the page of its task. The program owns it: leaving the page moves it into the dock, where it goes on.
+// The terminal on a task's page. The backend owns the session, so it continues in the dock after the user
+// leaves the page.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconLayoutBottombar, IconSearch, IconX } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
@@ -14,14 +15,14 @@ import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { changeDock, showTerminal, terminalOnPage } from '../terminals/dock.ts'
 import { useCloseTerminal } from '../terminals/TerminalDock.tsx'
-import { keepKeys, takeKeys } from '../terminals/keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from '../terminals/keyBuffer.ts'
 import { TerminalPane } from '../terminals/TerminalPane.tsx'
 import { searchKeys } from '../terminals/terminalKeys.ts'
 import { TerminalSettings } from '../terminals/TerminalSettings.tsx'
 import { openTerminal, useTerminals } from '../terminals/useTerminals.ts'
 import classes from './Tasks.module.css'
 
-/** Gives the terminal of a page back to the dock when the page is left. */
+/** Moves the page's terminal to the dock on unmount. */
 export function useTerminalOnPage(): void {
   useEffect(() => () => terminalOnPage.set(null), [])
 }
@@ -38,79 +39,79 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const shown = terminals?.find(({ id }) => id === onPage) ?? null
-  // One that was here and is gone was closed; one that was just opened is yet to be listed.
-  const [seen, setSeen] = useState<string | null>(null)
-  if (shown !== null && shown.id !== seen) setSeen(shown.id)
-  const isClosed = shown === null && seen !== null && seen === onPage
+  // A terminal that disappears from the list was closed. One that was never listed has only just been opened.
+  const [lastShownId, setLastShownId] = useState<string | null>(null)
+  if (shown !== null && shown.id !== lastShownId) setLastShownId(shown.id)
+  const isClosed = shown === null && lastShownId !== null && lastShownId === onPage
   useEffect(() => {
     if (isClosed) terminalOnPage.set(null)
   }, [isClosed])
   const [isOpening, setOpening] = useState(true)
   const blocked = useBlocked() ?? (task.phase === 'running' ? null : `${task.name} is not running`)
-  const isKnown = terminals !== null
-  const isUnderWay = useRef(false)
+  const isLoaded = terminals !== null
+  const isOpenPending = useRef(false)
   const open = async (): Promise<void> => {
     setError(null)
     setOpening(true)
-    isUnderWay.current = true
+    isOpenPending.current = true
     try {
-      await openTerminal(client, { connectionId, target: { kind: 'task', id: task.id } }, showHere)
+      await openTerminal(client, { connectionId, target: { kind: 'task', id: task.id } }, showOnPage)
     } catch (thrown) {
       setError(errorData(thrown))
     }
-    isUnderWay.current = false
+    isOpenPending.current = false
     setOpening(false)
   }
-  const isHere = useRef(true)
-  const showHere = (id: string): void => {
-    // Who has left meanwhile finds it in the dock.
-    if (!isHere.current) return
+  const isMounted = useRef(true)
+  const showOnPage = (id: string): void => {
+    // If the user has already left the page, the terminal stays in the dock.
+    if (!isMounted.current) return
     terminalOnPage.set(id)
     changeDock({ focus: id })
   }
-  /** One of this task that the dock shows. */
+  /** A terminal for this task that is currently in the dock. */
   const inDock =
     terminals?.findLast(({ id, state, target }) => {
       const isAlive = state.state === 'running' || state.state === 'starting'
       return isAlive && target.id === task.id && id !== onPage
     }) ?? null
-  const bringHere = ({ id }: Terminal): void => {
-    // The dock is not to stay open for nothing.
+  const moveToPage = ({ id }: Terminal): void => {
+    // Close the dock if it would be empty.
     if (terminals?.length === 1) changeDock({ isOpen: false })
-    showHere(id)
+    showOnPage(id)
     setOpening(false)
   }
-  const hasBegun = useRef(false)
+  const hasStarted = useRef(false)
   useEffect(() => {
-    isHere.current = true
+    isMounted.current = true
     return () => {
-      isHere.current = false
-      if (!isUnderWay.current) takeKeys()
+      isMounted.current = false
+      if (!isOpenPending.current) takeBufferedKeys()
     }
   }, [])
   useEffect(() => {
-    if (hasBegun.current) return
-    if (blocked === null) keepKeys()
-    else takeKeys()
-    if (!isKnown || blocked !== null) return
-    hasBegun.current = true
-    const isThere = shown ?? inDock
-    if (isThere === null) void open()
-    else bringHere(isThere)
-    // oxlint-disable-next-line react/exhaustive-deps -- once, when it is known what there is
-  }, [isKnown, blocked])
+    if (hasStarted.current) return
+    if (blocked === null) startBufferingKeys()
+    else takeBufferedKeys()
+    if (!isLoaded || blocked !== null) return
+    hasStarted.current = true
+    const existing = shown ?? inDock
+    if (existing === null) void open()
+    else moveToPage(existing)
+    // oxlint-disable-next-line react/exhaustive-deps -- runs once, after the terminal list has loaded
+  }, [isLoaded, blocked])
 
   if (error !== null)
     return (
       <LoadError
         error={error}
-        errorTitle={`No terminal could be opened in ${task.name}.`}
+        errorTitle={`Could not open a terminal in ${task.name}.`}
         onRetry={() => void open()}
       />
     )
   if (shown === null) {
     if (blocked !== null) return <EmptyState title="No terminal">{`${blocked}.`}</EmptyState>
-    if (isOpening || (onPage !== null && onPage !== seen)) return null
+    if (isOpening || (onPage !== null && onPage !== lastShownId)) return null
     return inDock === null ? (
       <EmptyState
         title="No terminal"
@@ -120,13 +121,13 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
           </Button>
         }
       >
-        {`The last one in ${task.name} was closed.`}
+        {`The terminal in ${task.name} was closed.`}
       </EmptyState>
     ) : (
       <EmptyState
         title="In the dock"
         action={
-          <Button variant="default" onClick={() => bringHere(inDock)}>
+          <Button variant="default" onClick={() => moveToPage(inDock)}>
             Show it here
           </Button>
         }
@@ -148,7 +149,7 @@ interface ToolsProps {
   readonly onSearch: () => void
 }
 
-/** At the right end of the tabs. */
+/** Shown at the right end of the tab bar. */
 function TerminalTools({ terminal, onSearch }: ToolsProps) {
   const close = useCloseTerminal(false)
   const moveToDock = () => {

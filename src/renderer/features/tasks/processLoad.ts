@@ -1,24 +1,27 @@
-// How much CPU each process uses now. `ps` counts whole seconds of CPU since the process began, so two readings that lie
-// some time apart are compared; until then it is the average since the beginning.
+// Estimates the current CPU usage of each process. `ps` reports only total CPU time in whole seconds, so two
+// readings are compared. Until they are far enough apart, the lifetime average is used.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number
   readonly processes: readonly ContainerProcess[]
 }
 
-/** Over less than this a whole second would be too coarse; milliseconds. */
-const leastMs = 9_000
-export const windowMs = 20_000
+/** Whole seconds of CPU time are too coarse for shorter intervals. */
+const MIN_INTERVAL_MS = 9_000
+export const WINDOW_MS = 20_000
 
-/** Those that are still of use, with the new one at the end. */
+/** Appends a reading and drops readings that are outside the window. */
 export const withReading = (
   before: readonly ProcessReading[],
   next: ProcessReading,
-): readonly ProcessReading[] => [...before.filter(({ at }) => at >= next.at - windowMs && at < next.at), next]
+): readonly ProcessReading[] => [
+  ...before.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at),
+  next,
+]
 
-/** Percent of one core by PID; null where it cannot be told. */
+/** Percent of one core, by PID. Null if unknown. */
 export function processLoads(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {
   const last = readings.at(-1)
   return new Map(last?.processes.map((each) => [each.pid, loadOf(each, last.at, readings)]) ?? [])
@@ -31,10 +34,10 @@ function loadOf(
 ): number | null {
   if (cpuSeconds === null) return null
   for (const { at, processes } of readings) {
-    if (now - at < leastMs) break
-    const then = processes.find((each) => each.pid === pid && each.command === command)?.cpuSeconds
-    if (then !== undefined && then !== null)
-      return (Math.max(0, cpuSeconds - then) / ((now - at) / 1000)) * 100
+    if (now - at < MIN_INTERVAL_MS) break
+    const earlier = processes.find((each) => each.pid === pid && each.command === command)?.cpuSeconds
+    if (earlier !== undefined && earlier !== null)
+      return (Math.max(0, cpuSeconds - earlier) / ((now - at) / 1000)) * 100
   }
   return elapsedSeconds === null ? null : (cpuSeconds / Math.max(1, elapsedSeconds)) * 100
 }

@@ -1,4 +1,4 @@
-// A download or upload under way, in a notice that stays while the user goes to other pages.
+// Shows the progress of a download or upload in a notification that persists across pages.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useLiveValue } from '../../api/cluster.ts'
@@ -8,21 +8,21 @@ import { formatBytes } from '../../ui/format.ts'
 import type { OnProgress, Progress } from './transfer.ts'
 import classes from './Tasks.module.css'
 
-let begun = 0
-/** What is over sooner needs no notice; milliseconds. */
-const quickMs = 400
+let transferCount = 0
+/** Transfers that finish sooner show no notification. */
+const NOTIFY_AFTER_MS = 400
 
 /**
- * Tells failures by itself.
- * @param title as in `Downloading access.log`
- * @returns what the work did; null where it failed or was cancelled
+ * Shows errors in a notification instead of throwing them.
+ * @param title for example, `Downloading access.log`
+ * @returns the result of `work`, or null if it failed or was canceled
  */
 export async function showTransfer<T>(
   title: string,
   work: (signal: AbortSignal, onProgress: OnProgress) => Promise<T>,
 ): Promise<T | null> {
-  begun += 1
-  const id = `transfer-${begun}`
+  transferCount += 1
+  const id = `transfer-${transferCount}`
   const stop = new AbortController()
   const progress = liveValue<Progress>({ done: 0, total: null })
   const timer = setTimeout(
@@ -30,22 +30,22 @@ export async function showTransfer<T>(
       notifications.show({
         id,
         title,
-        message: <Running progress={progress} title={title} onCancel={() => stop.abort()} />,
+        message: <TransferProgress progress={progress} title={title} onCancel={() => stop.abort()} />,
         autoClose: false,
         withCloseButton: false,
       }),
-    quickMs,
+    NOTIFY_AFTER_MS,
   )
   try {
     return await work(stop.signal, progress.set)
   } catch (error) {
     const { code, message, hint } = errorData(error)
-    // It stays: the user may be elsewhere by now.
+    // Do not close automatically, because the user may have moved on.
     if (code !== 'cancelled')
       notifications.show({
         color: 'red',
         title: `${title} failed`,
-        message: `${message} ${code === 'link.lost' ? 'Try again once the node answers.' : hint}`,
+        message: `${message} ${code === 'link.lost' ? 'Try again when the node is reachable.' : hint}`,
         autoClose: false,
       })
     return null
@@ -55,13 +55,13 @@ export async function showTransfer<T>(
   }
 }
 
-interface RunningProps {
+interface TransferProgressProps {
   readonly title: string
   readonly progress: LiveValue<Progress>
   readonly onCancel: () => void
 }
 
-function Running({ title, progress, onCancel }: RunningProps) {
+function TransferProgress({ title, progress, onCancel }: TransferProgressProps) {
   const { done, total } = useLiveValue(progress)
   return (
     <span className={classes.transfer}>

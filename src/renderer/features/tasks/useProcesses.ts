@@ -1,4 +1,3 @@
-// The processes of a task, read again every few seconds while somebody looks at them.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -8,27 +7,27 @@ import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { processLoads, withReading, type ProcessReading } from './processLoad.ts'
 
-const everyMs = 3_000
+const POLL_INTERVAL_MS = 3_000
 
 export interface Processes {
-  /** null until the first answer. */
+  /** Null while loading. */
   readonly list: readonly ContainerProcess[] | null
   /** Percent of one core by PID. */
   readonly loads: ReadonlyMap<number, number | null>
   readonly error: AppErrorData | null
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 const none: readonly ProcessReading[] = []
 
-/** @param isWatched reads only then; what was read stays */
+/** @param isWatched enables polling. The last result is kept while it is false. */
 export function useProcesses(connectionId: string, taskId: string, isWatched: boolean): Processes {
   const client = useClient()
   const { data, dataUpdatedAt, error, refetch } = useQuery({
     queryKey: [...keys.connection(connectionId), 'processes', taskId],
     queryFn: ({ signal }) => client.tasks.processes({ connectionId, task: taskId }, { signal }),
     enabled: isWatched,
-    refetchInterval: everyMs,
+    refetchInterval: POLL_INTERVAL_MS,
     staleTime: 0,
     retry: false,
   })
@@ -41,6 +40,6 @@ export function useProcesses(connectionId: string, taskId: string, isWatched: bo
     list: data ?? null,
     loads,
     error: error === null ? null : errorData(error),
-    again: () => void refetch(),
+    refetch: () => void refetch(),
   }
 }

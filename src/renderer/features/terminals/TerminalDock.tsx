@@ -1,4 +1,4 @@
-// The dock of terminals at the bottom: over every page, and as it was after a reload.
+// The terminal dock at the bottom of every page. Its state survives reloads.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import {
   IconChevronDown,
@@ -16,33 +16,33 @@ import { useConnections, useLiveValue } from '../../api/cluster.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { openPalette } from '../palette/openPalette.ts'
 import {
   changeDock,
   dock,
-  fittingHeight,
-  highest,
-  lowest,
+  clampHeight,
+  MAX_HEIGHT_RATIO,
+  MIN_HEIGHT_PX,
   showTerminal,
   splitDock,
   terminalOnPage,
 } from './dock.ts'
-import { chosenTerminal, isLeave, isToggle, searchKeys } from './terminalKeys.ts'
+import { getTerminalNumber, isFocusSwitch, isToggle, searchKeys } from './terminalKeys.ts'
 import { TerminalPane } from './TerminalPane.tsx'
 import { TerminalSettings } from './TerminalSettings.tsx'
-import { terminalNote, terminalStatus } from './terminalWords.ts'
+import { terminalNote, terminalStatus } from './terminalStatus.ts'
 import { useTerminals } from './useTerminals.ts'
 import classes from './Terminals.module.css'
 
-/** @param connectionId the cluster at hand; terminals of others say whose they are */
+/** @param connectionId the current cluster. Terminals in other clusters show their cluster's name. */
 export function TerminalDock({ connectionId }: { readonly connectionId: string | null }) {
   const all = useTerminals()
   const onPage = useLiveValue(terminalOnPage)
   const terminals = useMemo(() => all?.filter(({ id }) => id !== onPage) ?? null, [all, onPage])
   const { isOpen } = useLiveValue(dock)
   useDockKeys(terminals ?? [])
-  // No terminal, no dock, unless somebody asks for it.
+  // An empty dock is hidden unless the user opens it.
   if (terminals === null || (terminals.length === 0 && !isOpen)) return null
   return <Dock terminals={terminals} connectionId={connectionId} />
 }
@@ -53,12 +53,12 @@ interface DockProps {
 }
 
 function Dock({ terminals, connectionId }: DockProps) {
-  const { isOpen, height, shown: kept } = useLiveValue(dock)
+  const { isOpen, height, shown: savedIds } = useLiveValue(dock)
   const { list } = useConnections()
   const close = useCloseTerminal(terminals.length === 1)
   const [searched, setSearched] = useState<string | null>(null)
   const [focused, setFocused] = useState<string | null>(null)
-  const shown = shownOf(terminals, kept)
+  const shown = getVisibleTerminals(terminals, savedIds)
   const current = shown.find(({ id }) => id === focused) ?? shown[0] ?? null
   const noteOf = (terminal: Terminal): string => {
     const cluster = list?.find(({ connection }) => connection.id === terminal.connectionId)?.connection.name
@@ -67,7 +67,7 @@ function Dock({ terminals, connectionId }: DockProps) {
   }
   return (
     <section className={classes.dock} aria-label="Terminals">
-      {isOpen && <Edge height={height} />}
+      {isOpen && <ResizeHandle height={height} />}
       <div className={classes.bar}>
         <span className={classes.title}>
           <IconTerminal2 size={16} stroke={1.6} aria-hidden />
@@ -105,7 +105,7 @@ function Dock({ terminals, connectionId }: DockProps) {
         {isOpen && current !== null && (
           <>
             <TerminalSettings key={current.id} terminal={current} />
-            <Tooltip label="Two side by side">
+            <Tooltip label="Split view">
               <ActionIcon
                 size="sm"
                 aria-label="Two terminals side by side"
@@ -146,7 +146,7 @@ function Dock({ terminals, connectionId }: DockProps) {
         </Tooltip>
       </div>
       {isOpen && (
-        <div className={classes.panes} style={{ height: fittingHeight(height) }}>
+        <div className={classes.panes} style={{ height: clampHeight(height) }}>
           {shown.length === 0 && (
             <div className={classes.empty}>
               <p>No terminal is open.</p>
@@ -160,7 +160,7 @@ function Dock({ terminals, connectionId }: DockProps) {
               key={terminal.id}
               terminal={terminal}
               isSearching={searched === terminal.id}
-              onSearching={(is) => setSearched(is ? terminal.id : null)}
+              onSearching={(isSearching) => setSearched(isSearching ? terminal.id : null)}
               onFocus={() => setFocused(terminal.id)}
             />
           ))}
@@ -170,21 +170,24 @@ function Dock({ terminals, connectionId }: DockProps) {
   )
 }
 
-/** Those that the dock remembers and that are still there, as their tabs stand; else the latest one. */
-function shownOf(terminals: readonly Terminal[], kept: readonly string[]): readonly Terminal[] {
-  const shown = terminals.filter(({ id }) => kept.includes(id))
+/** Returns the saved terminals that still exist, in tab order. Falls back to the newest terminal. */
+function getVisibleTerminals(
+  terminals: readonly Terminal[],
+  savedIds: readonly string[],
+): readonly Terminal[] {
+  const shown = terminals.filter(({ id }) => savedIds.includes(id))
   return shown.length > 0 ? shown : terminals.slice(-1)
 }
 
-/** The dock's upper edge, to drag or to move with the arrow keys. */
-function Edge({ height }: { readonly height: number }) {
-  /** Where the lower edge is while the upper one is dragged. */
+/** Resizes the dock by dragging or with the arrow keys. */
+function ResizeHandle({ height }: { readonly height: number }) {
+  /** The Y position of the dock's bottom edge during a drag. */
   const [from, setFrom] = useState<number | null>(null)
   const step = (event: Key) => {
     const by = { ArrowUp: 24, ArrowDown: -24 }[event.key]
     if (by === undefined) return
     event.preventDefault()
-    changeDock({ height: fittingHeight(height + by) })
+    changeDock({ height: clampHeight(height + by) })
   }
   return (
     <div
@@ -192,36 +195,36 @@ function Edge({ height }: { readonly height: number }) {
       role="separator"
       aria-orientation="horizontal"
       aria-label="Height of the terminals"
-      aria-valuemin={lowest}
-      aria-valuemax={Math.round(window.innerHeight * highest)}
-      aria-valuenow={fittingHeight(height)}
+      aria-valuemin={MIN_HEIGHT_PX}
+      aria-valuemax={Math.round(window.innerHeight * MAX_HEIGHT_RATIO)}
+      aria-valuenow={clampHeight(height)}
       tabIndex={0}
       onKeyDown={step}
       onPointerDown={(event) => {
         event.preventDefault()
         event.currentTarget.setPointerCapture(event.pointerId)
-        setFrom(event.clientY + fittingHeight(height))
+        setFrom(event.clientY + clampHeight(height))
       }}
-      onPointerMove={({ clientY }) => from !== null && changeDock({ height: fittingHeight(from - clientY) })}
+      onPointerMove={({ clientY }) => from !== null && changeDock({ height: clampHeight(from - clientY) })}
       onPointerUp={() => setFrom(null)}
     />
   )
 }
 
-/** Asks first where a program runs in it. @param isLast the dock closes with it */
+/** Asks for confirmation if a program is running. @param isLast also closes the dock */
 export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void {
   const client = useClient()
   const close = async (terminal: Terminal): Promise<void> => {
     const { id, name, state } = terminal
     const end = () => {
       if (isLast) changeDock({ isOpen: false })
-      return client.terminals.close({ id }).catch(tellUnlessGone)
+      return client.terminals.close({ id }).catch(reportUnlessClosed)
     }
     const program = state.state === 'running' ? (await client.terminals.program({ id })).name : null
     if (program === null) return end()
     openDialog(`Close the terminal in ${name}?`, (dialog) => (
       <ConfirmForm
-        intro={`${program} is still running there. Closing the terminal ends it.`}
+        intro={`${program} is still running. Closing the terminal will stop it.`}
         confirm="Close terminal"
         destructive
         onClose={dialog.close}
@@ -232,27 +235,27 @@ export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void 
       />
     ))
   }
-  return (terminal) => void close(terminal).catch(tellUnlessGone)
+  return (terminal) => void close(terminal).catch(reportUnlessClosed)
 }
 
-function tellUnlessGone(error: unknown): void {
-  if (!(error instanceof AppError && error.code === 'terminal.notFound')) tellFailure(error)
+function reportUnlessClosed(error: unknown): void {
+  if (!(error instanceof AppError && error.code === 'terminal.notFound')) notifyError(error)
 }
 
-/** Ctrl+` shows and hides the dock, Alt+1 to 9 (⌘1 to 9 on a Mac) choose a terminal, F6 goes between the terminal and the page. */
+/** Ctrl+` toggles the dock, Alt+1–9 (⌘1–9 on a Mac) selects a terminal, and F6 moves focus between terminal and page. */
 function useDockKeys(terminals: readonly Terminal[]): void {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const { isOpen, shown } = dock.get()
-    const [first] = shownOf(terminals, shown)
-    const chosen = terminals[(chosenTerminal(event) ?? 0) - 1]
+    const [first] = getVisibleTerminals(terminals, shown)
+    const chosen = terminals[(getTerminalNumber(event) ?? 0) - 1]
     const isInDock = Boolean(document.activeElement?.closest(`.${classes.dock}`))
     const isInTerminal = isInDock || Boolean(document.activeElement?.closest('[data-terminal]'))
     if (isToggle(event)) {
       changeDock({ isOpen: !isOpen, focus: isOpen ? null : (first?.id ?? null) })
       if (isOpen && isInDock) focusPage()
     } else if (chosen !== undefined) showTerminal(chosen.id)
-    else if (isLeave(event) && isInTerminal) focusPage()
-    else if (isLeave(event) && isOpen && first !== undefined) changeDock({ focus: first.id })
+    else if (isFocusSwitch(event) && isInTerminal) focusPage()
+    else if (isFocusSwitch(event) && isOpen && first !== undefined) changeDock({ focus: first.id })
     else return
     event.preventDefault()
   })

@@ -1,4 +1,4 @@
-// What a terminal shows, drawn by xterm. The program owns the terminal: this is one view of it, and may come and go.
+// Renders a terminal with xterm. The main process owns the session, so this view can mount and unmount freely.
 import '@xterm/xterm/css/xterm.css'
 import { ActionIcon, TextInput, useComputedColorScheme } from '@mantine/core'
 import { FitAddon } from '@xterm/addon-fit'
@@ -14,14 +14,14 @@ import { useLiveValue } from '../../api/cluster.ts'
 import { followStream } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { roles } from '../../theme/roles.ts'
 import { isMac } from '../frame/shortcuts.ts'
 import { changeDock, changeFontSize, dock } from './dock.ts'
-import { takeKeys } from './keptKeys.ts'
-import { terminalColours } from './terminalColours.ts'
+import { takeBufferedKeys } from './keyBuffer.ts'
+import { getTerminalTheme } from './terminalTheme.ts'
 import { fontStep, isCopy, isDockKey, isPaste, isSearch } from './terminalKeys.ts'
-import { typist } from './typist.ts'
+import { createInputQueue } from './inputQueue.ts'
 import classes from './Terminals.module.css'
 
 export interface TerminalScreenProps {
@@ -35,25 +35,25 @@ export interface TerminalScreenProps {
 interface View {
   readonly search: SearchAddon
   readonly focus: () => void
-  readonly paint: (scheme: 'light' | 'dark', isSearching: boolean) => void
-  readonly resize: (fontSize: number) => void
+  readonly setTheme: (scheme: 'light' | 'dark', isSearching: boolean) => void
+  readonly setFontSize: (fontSize: number) => void
 }
 
 const font = '"JetBrains Mono Variable", monospace'
 
 export default function TerminalScreen({ id, name, isSearching, onSearching, onFocus }: TerminalScreenProps) {
   const { client, wire } = useApi()
-  const place = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const [view, setView] = useState<View | null>(null)
   const scheme = useComputedColorScheme('light')
   const { focus, fontSize } = useLiveValue(dock)
   const search = useEffectEvent(() => onSearching(true))
 
   useEffect(() => {
-    const element = place.current
+    const element = container.current
     if (element === null) return undefined
     const xterm = new Xterm({
-      allowProposedApi: true, // highlights of the search
+      allowProposedApi: true, // Required for search highlights.
       fontFamily: font,
       fontSize: dock.get().fontSize,
       lineHeight: 1.1,
@@ -64,7 +64,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       overviewRuler: { width: 8 },
       // Most Mac keyboard layouts need Option to type |, [, ], {, }, @ or ~.
       macOptionIsMeta: false,
-      theme: terminalColours('light'),
+      theme: getTerminalTheme('light'),
       linkHandler: { activate: (_event, address) => askToOpen(address) },
     })
     const fit = new FitAddon()
@@ -72,39 +72,39 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
     xterm.loadAddon(fit)
     xterm.loadAddon(finder)
     xterm.loadAddon(new WebLinksAddon((_event, address) => openLink(address)))
-    leaveAnswersToProgram(xterm)
+    suppressQueryReplies(xterm)
     xterm.attachCustomKeyEventHandler((event) => passToShell(event, xterm, () => search()))
-    const type = typist((text) => client.terminals.write({ id, text }), tellUnlessLost)
+    const type = createInputQueue((text) => client.terminals.write({ id, text }), reportUnexpectedError)
     xterm.onData(type)
     let size: TerminalSize = { cols: 0, rows: 0 }
-    const fitIn = () => {
+    const fitToContainer = () => {
       if (element.clientHeight === 0 || element.clientWidth === 0) return
       fit.fit()
       const { cols, rows } = xterm
       if (cols === size.cols && rows === size.rows) return
       size = { cols, rows }
-      client.terminals.resize({ id, size }).catch(tellUnlessLost)
+      client.terminals.resize({ id, size }).catch(reportUnexpectedError)
     }
-    const sizes = new ResizeObserver(fitIn)
-    let leave = (): void => {}
-    let isGone = false
+    const resizeObserver = new ResizeObserver(fitToContainer)
+    let unsubscribe = (): void => {}
+    let isDisposed = false
     const open = () => {
-      if (isGone) return
+      if (isDisposed) return
       xterm.open(element)
-      fitIn()
-      sizes.observe(element)
-      leave = followStream({
+      fitToContainer()
+      resizeObserver.observe(element)
+      unsubscribe = followStream({
         wire,
         open: (signal) => client.terminals.read({ id }, { signal }),
         onItem: (item) => {
           if (item.kind === 'screen') {
             xterm.reset()
-            // Drawn as wide as it was written, then fitted in.
+            // Restore the snapshot at its original size, then fit it to the container.
             xterm.resize(item.size.cols, item.size.rows)
           }
           return new Promise<void>((resolve) => {
             xterm.write(item.text, () => {
-              if (item.kind === 'screen') fitIn()
+              if (item.kind === 'screen') fitToContainer()
               resolve()
             })
           })
@@ -114,32 +114,32 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         search: finder,
         focus: () => {
           xterm.focus()
-          type(takeKeys())
+          type(takeBufferedKeys())
         },
-        paint: (...look) => (xterm.options.theme = terminalColours(...look)),
-        resize: (size) => {
+        setTheme: (...args) => (xterm.options.theme = getTerminalTheme(...args)),
+        setFontSize: (size) => {
           xterm.options.fontSize = size
-          fitIn()
+          fitToContainer()
         },
       })
     }
-    // The width of a letter is measured once.
+    // xterm measures the character width only once, so wait for the font.
     void Promise.allSettled([document.fonts?.load(`12px ${font}`)]).then(open)
     return () => {
-      isGone = true
-      leave()
-      sizes.disconnect()
+      isDisposed = true
+      unsubscribe()
+      resizeObserver.disconnect()
       xterm.dispose()
       setView(null)
     }
   }, [client, wire, id])
 
   useEffect(() => {
-    view?.paint(scheme, isSearching)
+    view?.setTheme(scheme, isSearching)
   }, [view, scheme, isSearching])
 
   useEffect(() => {
-    view?.resize(fontSize)
+    view?.setFontSize(fontSize)
   }, [view, fontSize])
 
   useEffect(() => {
@@ -150,7 +150,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
 
   return (
     <div className={classes.screen} onFocus={onFocus}>
-      <div ref={place} className={classes.xterm} role="group" aria-label={`Terminal ${name}`} />
+      <div ref={container} className={classes.xterm} role="group" aria-label={`Terminal ${name}`} />
       {isSearching && view !== null && (
         <Search
           scheme={scheme}
@@ -213,13 +213,13 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
         {text === '' || hits === null
           ? ''
           : hits.count === 0
-            ? 'No hits'
+            ? 'No matches'
             : `${hits.index + 1} of ${hits.count}`}
       </span>
-      <ActionIcon size="xs" aria-label="Previous hit" onClick={() => find(text, -1)}>
+      <ActionIcon size="xs" aria-label="Previous match" onClick={() => find(text, -1)}>
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
-      <ActionIcon size="xs" aria-label="Next hit" onClick={() => find(text, 1)}>
+      <ActionIcon size="xs" aria-label="Next match" onClick={() => find(text, 1)}>
         <IconChevronDown size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
       <ActionIcon size="xs" aria-label="Close the search" onClick={onClose}>
@@ -229,11 +229,11 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
   )
 }
 
-/** Keys belong to the shell, Tab, Esc and Ctrl+K too: none reaches the page but those of the dock. */
+/** The shell receives all keys, including Tab, Esc and Ctrl+K. Only dock shortcuts reach the page. */
 function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): boolean {
   if (isDockKey(event)) return false
   const step = fontStep(event)
-  const own =
+  const shortcut =
     step !== null
       ? () => changeFontSize(step)
       : isSearch(event)
@@ -241,25 +241,24 @@ function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): bo
         : isCopy(event, xterm.hasSelection())
           ? () => copySelection(xterm)
           : null
-  if (own === null && isMac && event.metaKey) return false
+  if (shortcut === null && isMac && event.metaKey) return false
   event.stopPropagation()
-  if (own === null) return !isPaste(event)
+  if (shortcut === null) return !isPaste(event)
   event.preventDefault()
-  if (event.type === 'keydown') own()
+  if (event.type === 'keydown') shortcut()
   return false
 }
 
-/** Nothing is selected then, so that the next Ctrl+C interrupts. */
+/** Also clears the selection, so that the next Ctrl+C interrupts. */
 function copySelection(xterm: Xterm): void {
   if (!xterm.hasSelection()) return
-  navigator.clipboard.writeText(xterm.getSelection()).catch(tellFailure)
+  navigator.clipboard.writeText(xterm.getSelection()).catch(notifyError)
   xterm.clearSelection()
 }
 
-/** In the user's browser, which learns nothing of this page. */
 const openLink = (address: string): void => void window.open(address, '_blank', 'noopener,noreferrer')
 
-/** Programs can give a text any address, so it is shown first. */
+/** A terminal hyperlink's text can differ from its URL, so show the URL first. */
 function askToOpen(address: string): void {
   openDialog('Open this link?', ({ close }) => (
     <ConfirmForm
@@ -274,21 +273,21 @@ function askToOpen(address: string): void {
   ))
 }
 
-/** Programs ask a terminal what it is and where its cursor stands; the program's own screen has answered already. */
-function leaveAnswersToProgram({ parser }: Xterm): void {
-  const taken = () => true
+/** The headless terminal in the main process already answers device and cursor queries. This prevents a second reply. */
+function suppressQueryReplies({ parser }: Xterm): void {
+  const handled = () => true
   for (const prefix of [undefined, '?'] as const)
-    parser.registerCsiHandler(prefix === undefined ? { final: 'n' } : { prefix, final: 'n' }, taken)
+    parser.registerCsiHandler(prefix === undefined ? { final: 'n' } : { prefix, final: 'n' }, handled)
   for (const prefix of [undefined, '>', '='] as const)
-    parser.registerCsiHandler(prefix === undefined ? { final: 'c' } : { prefix, final: 'c' }, taken)
-  parser.registerCsiHandler({ intermediates: '$', final: 'p' }, taken)
-  parser.registerCsiHandler({ prefix: '?', intermediates: '$', final: 'p' }, taken)
-  parser.registerDcsHandler({ intermediates: '$', final: 'q' }, taken)
+    parser.registerCsiHandler(prefix === undefined ? { final: 'c' } : { prefix, final: 'c' }, handled)
+  parser.registerCsiHandler({ intermediates: '$', final: 'p' }, handled)
+  parser.registerCsiHandler({ prefix: '?', intermediates: '$', final: 'p' }, handled)
+  parser.registerDcsHandler({ intermediates: '$', final: 'q' }, handled)
 }
 
-/** The frame tells that the line to the program is lost; a terminal that was just closed needs no word. */
-function tellUnlessLost(error: unknown): void {
+/** The app already shows a lost connection, and errors for a closed terminal do not matter. */
+function reportUnexpectedError(error: unknown): void {
   const isKnown =
     error instanceof AppError && (error.code === 'rpc.disconnected' || error.code === 'terminal.notFound')
-  if (!isKnown) tellFailure(error)
+  if (!isKnown) notifyError(error)
 }

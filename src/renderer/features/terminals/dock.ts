@@ -1,44 +1,44 @@
-// How the dock of terminals stands: open or not, how high, which terminals it shows. Kept over reloads.
+// The terminal dock's state, persisted across reloads.
 // Only its size is shared between windows: two windows that showed the same terminal would resize it in turn.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import { keepKeys } from './keptKeys.ts'
+import { startBufferingKeys } from './keyBuffer.ts'
 
 export interface Dock {
   readonly isOpen: boolean
-  /** Pixels. */
+  /** In pixels. */
   readonly height: number
-  /** One terminal, or two side by side; the ids of those that were closed may still be among them. */
+  /** The IDs of one or two visible terminals. May include terminals that have been closed. */
   readonly shown: readonly string[]
-  /** Of the letters in all terminals, pixels. */
+  /** In pixels. Applies to all terminals. */
   readonly fontSize: number
-  /** The one that gets the focus once it is drawn. */
+  /** The ID of the terminal to focus once it renders. */
   readonly focus: string | null
 }
 
-/** The terminal that stands on the page of its task meanwhile, and not in the dock; by its id. */
+/** The ID of the terminal that is currently shown on its task's page instead of in the dock. */
 export const terminalOnPage = liveValue<string | null>(null)
 
-export const lowest = 120
-/** Of the window's height. */
-export const highest = 0.6
+export const MIN_HEIGHT_PX = 120
+/** A fraction of the window height. */
+export const MAX_HEIGHT_RATIO = 0.6
 
-const key = 'swarmdeck.terminals'
-const [smallestFont, usualFont, largestFont] = [8, 12, 28]
+const STORAGE_KEY = 'swarmdeck.terminals'
+const [MIN_FONT_PX, DEFAULT_FONT_PX, MAX_FONT_PX] = [8, 12, 28]
 const storedView = z.object({ isOpen: z.boolean(), shown: z.array(z.string()).max(2) })
 const storedSize = z.object({
   height: z.number(),
-  fontSize: z.number().min(smallestFont).max(largestFont).default(usualFont),
+  fontSize: z.number().min(MIN_FONT_PX).max(MAX_FONT_PX).default(DEFAULT_FONT_PX),
 })
 
 function read(): Dock {
-  const first: Dock = { isOpen: false, height: 280, shown: [], fontSize: usualFont, focus: null }
+  const defaults: Dock = { isOpen: false, height: 280, shown: [], fontSize: DEFAULT_FONT_PX, focus: null }
   try {
-    const size = storedSize.safeParse(JSON.parse(localStorage.getItem(key) ?? 'null'))
-    const view = storedView.safeParse(JSON.parse(sessionStorage.getItem(key) ?? 'null'))
-    return { ...first, ...size.data, ...view.data }
+    const size = storedSize.safeParse(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? 'null'))
+    const view = storedView.safeParse(JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? 'null'))
+    return { ...defaults, ...size.data, ...view.data }
   } catch {
-    return first
+    return defaults
   }
 }
 
@@ -47,18 +47,18 @@ export const dock: LiveValue<Dock> = value
 
 export function changeDock(change: Partial<Dock>): void {
   const next = { ...value.get(), ...change }
-  if (typeof change.focus === 'string') keepKeys()
+  if (typeof change.focus === 'string') startBufferingKeys()
   value.set(next)
   try {
     const { isOpen, shown, height, fontSize } = next
-    localStorage.setItem(key, JSON.stringify({ height, fontSize }))
-    sessionStorage.setItem(key, JSON.stringify({ isOpen, shown }))
+    localStorage.setItem(STORAGE_KEY, JSON.stringify({ height, fontSize }))
+    sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ isOpen, shown }))
   } catch {
-    // A browser that keeps nothing shows it closed next time.
+    // Without storage, the dock starts closed next time.
   }
 }
 
-/** Opens the dock at this terminal: in the place of the one that has the focus, else of the first. */
+/** Opens the dock and shows the terminal in place of `inPlaceOf`, or in the first pane. */
 export function showTerminal(id: string, inPlaceOf: string | null = null): void {
   const { shown } = dock.get()
   const at = Math.max(0, inPlaceOf === null ? 0 : shown.indexOf(inPlaceOf))
@@ -66,18 +66,18 @@ export function showTerminal(id: string, inPlaceOf: string | null = null): void 
   changeDock({ isOpen: true, shown: next, focus: id })
 }
 
-/** Two terminals side by side, or one again. */
+/** Toggles between one and two panes. */
 export function splitDock(ids: readonly string[]): void {
   const shown = dock.get().shown.filter((id) => ids.includes(id))
   const other = ids.find((id) => !shown.includes(id))
   changeDock({ shown: shown.length > 1 || other === undefined ? shown.slice(0, 1) : [...shown, other] })
 }
 
-/** Larger by 1, smaller by -1, as at first by 0. */
+/** @param by 1 to enlarge, -1 to shrink, or 0 to reset */
 export function changeFontSize(by: number): void {
-  const wanted = by === 0 ? usualFont : value.get().fontSize + by
-  changeDock({ fontSize: Math.max(smallestFont, Math.min(wanted, largestFont)) })
+  const wanted = by === 0 ? DEFAULT_FONT_PX : value.get().fontSize + by
+  changeDock({ fontSize: Math.max(MIN_FONT_PX, Math.min(wanted, MAX_FONT_PX)) })
 }
 
-export const fittingHeight = (height: number): number =>
-  Math.round(Math.max(lowest, Math.min(height, window.innerHeight * highest)))
+export const clampHeight = (height: number): number =>
+  Math.round(Math.max(MIN_HEIGHT_PX, Math.min(height, window.innerHeight * MAX_HEIGHT_RATIO)))

@@ -1,14 +1,13 @@
-// The terminals of the program, and opening one.
 import { useCallback, useEffect, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 import { dock, showTerminal } from './dock.ts'
-import { keepKeys, takeKeys } from './keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 
-/** All of them, those of other clusters too; null until the first answer. */
+/** The terminals of all clusters. Null while loading. */
 export function useTerminals(): readonly Terminal[] | null {
   const { client, wire } = useApi()
   const [terminals, setTerminals] = useState<readonly Terminal[] | null>(null)
@@ -24,23 +23,23 @@ export function useTerminals(): readonly Terminal[] | null {
   return terminals
 }
 
-/** @param show gives it the focus. Errors: those of terminals.open */
+/** @param show displays and focuses the terminal. Errors: see `terminals.open`. */
 export async function openTerminal(
   client: Client,
   asked: { readonly connectionId: string; readonly target: TerminalTarget },
   show: (id: string) => void,
 ): Promise<void> {
-  keepKeys()
+  startBufferingKeys()
   try {
-    // It gets its true size once it is drawn.
+    // The terminal is resized once it renders.
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
-    // Whoever left the page meanwhile still typed for it.
-    const text = takeKeys()
+    // The user navigated away, but the buffered input was still meant for this terminal.
+    const text = takeBufferedKeys()
     if (text !== '') await client.terminals.write({ id, text })
   } catch (error) {
-    takeKeys()
+    takeBufferedKeys()
     throw error
   }
 }
@@ -50,7 +49,7 @@ export function useOpenTerminal(): (connectionId: string, target: TerminalTarget
   const client = useClient()
   return useCallback(
     (connectionId, target) =>
-      void openTerminal(client, { connectionId, target }, showTerminal).catch(tellFailure),
+      void openTerminal(client, { connectionId, target }, showTerminal).catch(notifyError),
     [client],
   )
 }

@@ -1,4 +1,4 @@
-// The bar under the map: what the selected thing reaches, and what can be done with it. It keeps its place without a selection.
+// The bar below the map with the selection's summary and actions. It stays visible without a selection.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -6,34 +6,33 @@ import { useConnectionId } from '../../api/cluster.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { sentenceOf, type Thing, type Topology } from './topology.ts'
+import { describeSelection, type MapItemRef, type Topology } from './topology.ts'
 import classes from './Topology.module.css'
 
 export interface SelectionBarProps {
   readonly topology: Topology
-  readonly selected: Thing | null
+  readonly selected: MapItemRef | null
   readonly onClear: () => void
 }
 
 export function SelectionBar({ topology, selected, onClear }: SelectionBarProps) {
-  const sentence = selected === null ? null : sentenceOf(topology, selected)
-  if (selected === null || sentence === null) {
+  const summary = selected === null ? null : describeSelection(topology, selected)
+  if (selected === null || summary === null) {
     return (
       <div className={classes.foot}>
-        Select something to see what it is connected with. Arrow keys move along columns and lines, Enter
-        opens.
+        Select an item to see its connections. Use the arrow keys to move and Enter to open.
       </div>
     )
   }
-  const { name, status } = headOf(topology, selected)
+  const { name, status } = titleOf(topology, selected)
   return (
     <div className={classes.foot} data-selected role="region" aria-label="Selected">
       {status !== null && <StatusGlyph status={status} size={14} />}
       <b title={name}>{name}</b>
-      <span className={classes.sentence} title={sentence} aria-live="polite">
-        {sentence}
+      <span className={classes.sentence} title={summary} aria-live="polite">
+        {summary}
       </span>
-      <Deeds topology={topology} selected={selected} />
+      <SelectionActions topology={topology} selected={selected} />
       <Button
         variant="subtle"
         color="gray"
@@ -46,7 +45,10 @@ export function SelectionBar({ topology, selected, onClear }: SelectionBarProps)
   )
 }
 
-function headOf({ services, nodes }: Topology, { kind, id }: Thing): { name: string; status: Status | null } {
+function titleOf(
+  { services, nodes }: Topology,
+  { kind, id }: MapItemRef,
+): { name: string; status: Status | null } {
   if (kind === 'node') {
     const node = nodes.find((each) => each.id === id)
     return node === undefined
@@ -58,10 +60,10 @@ function headOf({ services, nodes }: Topology, { kind, id }: Thing): { name: str
   return { name: id, status: found === undefined ? null : serviceStatus(found.service).status }
 }
 
-function Deeds({
+function SelectionActions({
   topology,
   selected: { kind, id },
-}: Omit<SelectionBarProps, 'onClear'> & { readonly selected: Thing }) {
+}: Omit<SelectionBarProps, 'onClear'> & { readonly selected: MapItemRef }) {
   const connectionId = useConnectionId()
   const link = (label: string, to: string) => (
     <Button component={Link} to={to} variant="default" size="xs">

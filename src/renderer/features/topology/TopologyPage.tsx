@@ -1,5 +1,5 @@
-// What is connected with what: a map of networks, services and nodes, or the same as a table. Filter and selection are part of the
-// address.
+// Shows how networks, services and nodes are connected, as a map or a table. The filter and the selection are
+// stored in the URL.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { IconDownload, IconRefresh, IconSchema, IconTable } from '@tabler/icons-react'
@@ -7,32 +7,32 @@ import { useCallback, useMemo, useRef, useState, type ReactNode } from 'react'
 import { flushSync } from 'react-dom'
 import { useNavigate, useSearchParams } from 'react-router'
 import { byName } from '../../../shared/text/byName.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import type { FacetOption } from '../../ui/FacetGroup.tsx'
 import { Page } from '../../ui/Page.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { TableToolbar } from '../../ui/table/TableToolbar.tsx'
 import { useTableState } from '../../ui/table/useTableState.ts'
 import { useSize } from '../../ui/useSize.ts'
 import { saveSvg } from './exportSvg.ts'
 import { layoutOf } from './layout.ts'
-import { isOutOfOrder, keepPlaces, placesOf } from './places.ts'
+import { isOutOfOrder, extendItemOrder, createItemOrder } from './itemOrder.ts'
 import { SelectionBar } from './SelectionBar.tsx'
 import {
-  focusOf,
+  highlightOf,
   idOfGroup,
-  isUnwell,
+  isUnhealthy,
   labelsOf,
-  thingOf,
+  parseItemKey,
   topologyOf,
   zoneOf,
   type Filter,
-  type Focus,
+  type MapHighlight,
   type LinkedService,
-  type Thing,
+  type MapItemRef,
   type Topology,
 } from './topology.ts'
 import { TopologyMap } from './TopologyMap.tsx'
@@ -43,7 +43,7 @@ const noStack = 'no stack'
 const facetIds = ['stack', 'label', 'state'] as const
 const byStack = { column: 'name', descending: false } as const
 
-/** The same questions for the map and for the table. */
+/** Filters shared by the map and the table. */
 const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => {
   const labels = new Map(nodes.map((node) => [node.id, labelsOf(node)]))
   return [
@@ -52,14 +52,14 @@ const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => 
       id: 'label',
       label: 'Node label',
       kind: 'menu',
-      of: ({ places }) => [...new Set([...places.keys()].flatMap((id) => labels.get(id) ?? []))],
+      of: ({ taskCounts }) => [...new Set([...taskCounts.keys()].flatMap((id) => labels.get(id) ?? []))],
     },
     {
       id: 'state',
       label: 'State',
       kind: 'joined',
-      of: (each) => (isUnwell(each) ? ['problems'] : []),
-      render: () => <StatusWord status="warn">Problems</StatusWord>,
+      of: (each) => (isUnhealthy(each) ? ['problems'] : []),
+      render: () => <StatusLabel status="warn">Problems</StatusLabel>,
     },
   ]
 }
@@ -83,7 +83,7 @@ export function TopologyPage() {
       else next.set('view', 'table')
       return next
     })
-  const other = (
+  const viewToggle = (
     <Tooltip label={isTable ? 'Show as map' : 'Show as table'}>
       <ActionIcon aria-label={isTable ? 'Show as map' : 'Show as table'} onClick={toggle}>
         {isTable ? (
@@ -94,10 +94,10 @@ export function TopologyPage() {
       </ActionIcon>
     </Tooltip>
   )
-  if (isTable) return <TopologyTable topology={topology} facets={facets} end={other} />
+  if (isTable) return <TopologyTable topology={topology} facets={facets} end={viewToggle} />
   return (
     <Page>
-      <MapView topology={topology} facets={facets} end={other} />
+      <MapView topology={topology} facets={facets} end={viewToggle} />
     </Page>
   )
 }
@@ -109,46 +109,50 @@ interface ViewProps {
 }
 
 function MapView({ topology, facets, end }: ViewProps) {
-  const connection = useClusterSelect((picture) => picture.connection)
+  const connection = useClusterSelect((state) => state.connection)
   const [state, set] = useTableState(facetIds, byStack, true)
   const [selectedKey] = state.selected
-  const selected = useMemo(() => thingOf(selectedKey), [selectedKey])
+  const selected = useMemo(() => parseItemKey(selectedKey), [selectedKey])
   const filter: Filter = useMemo(
     () => ({
-      words: state.filter.trim(),
+      query: state.filter.trim(),
       stacks: (state.facets['stack'] ?? []).map((stack) => (stack === noStack ? '' : stack)),
       labels: state.facets['label'] ?? [],
       problems: state.facets['state'] !== undefined,
     }),
     [state.filter, state.facets],
   )
-  const focus = useMemo(() => focusOf(topology, selected, filter), [topology, selected, filter])
+  const focus = useMemo(() => highlightOf(topology, selected, filter), [topology, selected, filter])
 
-  // Kept while the page is open: what comes or goes moves nothing else.
-  const [kept, setKept] = useState(() => placesOf(topology))
-  const places = useMemo(() => keepPlaces(kept, topology), [kept, topology])
-  if (places !== kept) setKept(places)
+  // Keep the order while the page is open, so that added or removed items do not shift the others.
+  const [savedOrder, setSavedOrder] = useState(() => createItemOrder(topology))
+  const places = useMemo(() => extendItemOrder(savedOrder, topology), [savedOrder, topology])
+  if (places !== savedOrder) setSavedOrder(places)
 
   const [area, areaWidth, areaHeight] = useSize()
-  const [width, room] = [areaWidth ?? 0, areaHeight ?? 0]
-  // The tray below comes and goes; a map that followed it would move.
-  const [keptHeight, setHeight] = useState(room)
-  const height = Math.abs(room - keptHeight) > trayHeight ? room : keptHeight
-  if (height !== keptHeight) setHeight(height)
-  const openStacks = useOpen(selected, stackOf(topology, selected), filteredStacks(topology, filter, focus))
-  const openZones = useOpen(selected, zoneOfThing(topology, selected), noneOpen)
+  const [width, availableHeight] = [areaWidth ?? 0, areaHeight ?? 0]
+  // Ignore small height changes, so that the map does not jump when the tray appears or disappears.
+  const [stableHeight, setHeight] = useState(availableHeight)
+  const height = Math.abs(availableHeight - stableHeight) > TRAY_HEIGHT_PX ? availableHeight : stableHeight
+  if (height !== stableHeight) setHeight(height)
+  const openStacks = useExpandedGroups(
+    selected,
+    stackOf(topology, selected),
+    filteredStacks(topology, filter, focus),
+  )
+  const openZones = useExpandedGroups(selected, zoneOfItem(topology, selected), noneOpen)
   const layout = useMemo(
     () => (width === 0 ? null : layoutOf(topology, places, { width, height, openStacks, openZones })),
     [topology, places, width, height, openStacks, openZones],
   )
 
   const [top, setTop] = useState(0)
-  const [isWhole, setWhole] = useState(false)
+  const [renderAll, setRenderAll] = useState(false)
   const save = () => {
-    // What is out of sight is not drawn, but belongs to the file.
-    flushSync(() => setWhole(true))
+    // Off-screen rows are normally not rendered, but the export needs them.
+    flushSync(() => setRenderAll(true))
     if (map.current !== null) saveSvg(map.current, `${connection.name}-topology`)
-    setWhole(false)
+    setRenderAll(false)
   }
 
   const navigate = useNavigate()
@@ -157,7 +161,7 @@ function MapView({ topology, facets, end }: ViewProps) {
     (key: string | null) => set.setSelected(new Set(key === null ? [] : [key])),
     [set],
   )
-  const href = useCallback((key: string) => pageOf(connection.id, thingOf(key)), [connection.id])
+  const href = useCallback((key: string) => pageOf(connection.id, parseItemKey(key)), [connection.id])
   const open = useCallback(
     (key: string) => {
       const to = href(key)
@@ -184,12 +188,12 @@ function MapView({ topology, facets, end }: ViewProps) {
           <>
             {focus !== null && !isNarrow && <Legend selected={selected} filter={filter} />}
             {isOutOfOrder(places, topology) && (
-              <Tooltip label="Things came or went since you opened this page. Arrange them anew.">
+              <Tooltip label="Items were added or removed since you opened this page. Sort the map again.">
                 <Button
                   size="xs"
                   variant="default"
                   leftSection={<IconRefresh size={13} stroke={1.8} aria-hidden />}
-                  onClick={() => setKept(placesOf(topology))}
+                  onClick={() => setSavedOrder(createItemOrder(topology))}
                 >
                   Rearrange
                 </Button>
@@ -207,14 +211,16 @@ function MapView({ topology, facets, end }: ViewProps) {
       <div
         className={classes.area}
         ref={area}
-        onScroll={({ currentTarget }) => setTop(Math.floor(currentTarget.scrollTop / sightStep) * sightStep)}
+        onScroll={({ currentTarget }) =>
+          setTop(Math.floor(currentTarget.scrollTop / SCROLL_STEP_PX) * SCROLL_STEP_PX)
+        }
       >
         {layout !== null && (
           <TopologyMap
             topology={topology}
             layout={layout}
-            from={isWhole ? 0 : top - sightStep}
-            to={isWhole ? Infinity : top + room + 2 * sightStep}
+            from={renderAll ? 0 : top - SCROLL_STEP_PX}
+            to={renderAll ? Infinity : top + availableHeight + 2 * SCROLL_STEP_PX}
             focus={focus}
             selected={selected}
             onSelect={select}
@@ -229,70 +235,70 @@ function MapView({ topology, facets, end }: ViewProps) {
   )
 }
 
-const trayHeight = 48
-/** Scrolling draws anew each time it has come so far. */
-const sightStep = 200
+const TRAY_HEIGHT_PX = 48
+/** The map rerenders each time it is scrolled this far. */
+const SCROLL_STEP_PX = 200
 const noneOpen: readonly string[] = []
 
-/** What was opened by a selection stays open while something in another column is selected. */
-function useOpen(
-  selected: Thing | null,
-  own: string | null,
+/** A group expanded by a selection stays expanded while an item in another column is selected. */
+function useExpandedGroups(
+  selected: MapItemRef | null,
+  selectedGroup: string | null,
   filtered: readonly string[],
 ): ReadonlySet<string> {
-  const [last, setLast] = useState(own)
-  const now = selected === null ? null : (own ?? last)
-  if (now !== last) setLast(now)
-  const key = JSON.stringify([now, ...filtered])
+  const [last, setLast] = useState(selectedGroup)
+  const current = selected === null ? null : (selectedGroup ?? last)
+  if (current !== last) setLast(current)
+  const key = JSON.stringify([current, ...filtered])
   return useMemo(() => {
-    const [first, ...rest]: readonly (string | null)[] = [now, ...filtered]
+    const [first, ...rest]: readonly (string | null)[] = [current, ...filtered]
     return new Set([first, ...rest].filter((each) => each !== null && each !== undefined))
     // oxlint-disable-next-line react/exhaustive-deps -- the key says whether any of them changed
   }, [key])
 }
 
-function stackOf({ services }: Topology, selected: Thing | null): string | null {
+function stackOf({ services }: Topology, selected: MapItemRef | null): string | null {
   if (selected?.kind === 'stack') return selected.id === '-' ? '' : selected.id
   if (selected?.kind !== 'service') return null
   return services.find(({ service }) => service.name === selected.id)?.stack ?? null
 }
 
-function zoneOfThing(topology: Topology, selected: Thing | null): string | null {
+function zoneOfItem(topology: Topology, selected: MapItemRef | null): string | null {
   if (selected?.kind === 'zone') return selected.id === '-' ? '' : selected.id
   const node = selected?.kind === 'node' ? topology.nodes.find(({ id }) => id === selected.id) : undefined
   return node === undefined ? null : zoneOf(topology, node)
 }
 
-/** A filter opens the stacks that it leaves, as long as they are few. */
+/** A filter expands the matching stacks if there are only a few. */
 function filteredStacks(
   { services }: Topology,
-  { stacks, words, problems }: Filter,
-  focus: Focus | null,
+  { stacks, query, problems }: Filter,
+  focus: MapHighlight | null,
 ): readonly string[] {
   if (stacks.length > 0) return stacks
-  if ((words === '' && !problems) || focus === null) return noneOpen
+  if ((query === '' && !problems) || focus === null) return noneOpen
   const found = [
-    ...new Set(services.flatMap(({ service, stack }) => (focus.near.has(service.id) ? [stack] : []))),
+    ...new Set(services.flatMap(({ service, stack }) => (focus.related.has(service.id) ? [stack] : []))),
   ]
   return found.length <= 3 ? found : noneOpen
 }
 
-function pageOf(connectionId: string, thing: Thing | null): string | null {
-  switch (thing?.kind) {
+function pageOf(connectionId: string, item: MapItemRef | null): string | null {
+  switch (item?.kind) {
     case 'service':
-      return address.service(connectionId, thing.id)
+      return address.service(connectionId, item.id)
     case 'node':
-      return address.node(connectionId, thing.id)
+      return address.node(connectionId, item.id)
     case 'network':
-      return address.network(connectionId, thing.id)
+      return address.network(connectionId, item.id)
     case 'stack':
-      return thing.id === idOfGroup('') ? null : address.stack(connectionId, thing.id)
+      return item.id === idOfGroup('') ? null : address.stack(connectionId, item.id)
     default:
       return null
   }
 }
 
-const unwellOf = remembered((services: Topology['services']) => services.filter(isUnwell).length)
+const countUnhealthy = memoize((services: Topology['services']) => services.filter(isUnhealthy).length)
 
 function optionsOf({ services, nodes }: Topology, facet: string): readonly FacetOption[] {
   const counted = (values: readonly string[]) =>
@@ -301,12 +307,12 @@ function optionsOf({ services, nodes }: Topology, facet: string): readonly Facet
       .sort((a, b) => byName(a.value, b.value))
   if (facet === 'stack') return counted(services.map(({ stack }) => (stack === '' ? noStack : stack)))
   if (facet === 'label') return counted(nodes.flatMap(labelsOf))
-  const unwell = unwellOf(services)
-  const label = <StatusWord status={unwell === 0 ? 'ok' : 'warn'}>Problems</StatusWord>
-  return [{ value: 'problems', label, count: unwell }]
+  const unhealthy = countUnhealthy(services)
+  const label = <StatusLabel status={unhealthy === 0 ? 'ok' : 'warn'}>Problems</StatusLabel>
+  return [{ value: 'problems', label, count: unhealthy }]
 }
 
-function Legend({ selected, filter }: { readonly selected: Thing | null; readonly filter: Filter }) {
+function Legend({ selected, filter }: { readonly selected: MapItemRef | null; readonly filter: Filter }) {
   const [stack] = filter.stacks
   const near =
     selected?.kind === 'service'
@@ -317,7 +323,7 @@ function Legend({ selected, filter }: { readonly selected: Thing | null; readonl
           : 'Matches'
         : null
   return (
-    <ul className={classes.legend} aria-label="Colours">
+    <ul className={classes.legend} aria-label="Colors">
       {selected !== null && <LegendItem weight="chosen" word="Selected" />}
       {near !== null && <LegendItem weight="near" word={near} />}
       <LegendItem weight="other" word="Other" />

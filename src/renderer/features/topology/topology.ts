@@ -1,22 +1,22 @@
-// What is connected with what: networks, services and nodes of the live picture, and what a selection reaches. Pure.
+// Builds the graph of networks, services and nodes, and computes what a selection or filter highlights.
 import { byName } from '../../../shared/text/byName.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
-import { presentTasks } from '../../ui/phases.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import { currentTasks } from '../../ui/phases.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'
 import { nodeStatus, serviceStatus } from '../../ui/status.ts'
 
-/** A service with its networks, and where its tasks are. */
+/** A service with its networks and tasks. */
 export class LinkedService {
   readonly service: Service
-  /** The service's stack; empty where it belongs to none. */
+  /** Empty if the service is not in a stack. */
   readonly stack: string
   readonly networks: readonly Network[]
-  /** Those that have not ended, by slot. */
+  /** Unfinished tasks, sorted by slot. */
   readonly tasks: readonly Task[]
 
   constructor(service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) {
@@ -25,48 +25,48 @@ export class LinkedService {
     this.service = service
     this.stack = service.stack ?? ''
     this.networks = [...own].filter((each) => each !== undefined)
-    this.tasks = presentTasks(all)
+    this.tasks = currentTasks(all)
   }
 
-  /** How many of its tasks each node has. Counted only when it is asked for. */
-  get places(): ReadonlyMap<string, number> {
-    return placesOfTasks(this.tasks)
+  /** Keyed by node id. Computed lazily. */
+  get taskCounts(): ReadonlyMap<string, number> {
+    return countTasksByNode(this.tasks)
   }
 }
 
 export interface Topology {
-  /** By name; ingress first. Those that only one engine has are left out, unless a service uses them. */
+  /** Sorted by name, ingress first. Node-local networks are included only if a service uses them. */
   readonly networks: readonly Network[]
-  /** By stack, then by name. */
+  /** Sorted by stack, then by name. */
   readonly services: readonly LinkedService[]
   readonly nodes: readonly SwarmNode[]
-  /** The label that parts the nodes into zones, or null. */
+  /** The node label that groups nodes into zones, if any. */
   readonly zoneKey: string | null
   readonly servicesById: ReadonlyMap<string, LinkedService>
-  /** By stack, in their order. */
+  /** Keyed by stack name, in display order. */
   readonly stacks: ReadonlyMap<string, readonly LinkedService[]>
-  /** By network id. */
-  readonly servicesOn: ReadonlyMap<string, readonly LinkedService[]>
-  /** By node id, in the order of the services, so that tasks of one service lie side by side. */
-  readonly tasksOn: ReadonlyMap<string, readonly Task[]>
+  /** Keyed by network id. */
+  readonly servicesByNetwork: ReadonlyMap<string, readonly LinkedService[]>
+  /** Keyed by node id. Tasks of the same service are adjacent. */
+  readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
-type Picture = Pick<ClusterPicture, 'networks' | 'services' | 'nodes' | 'tasksByService'>
+type TopologyInput = Pick<ClusterSnapshot, 'networks' | 'services' | 'nodes' | 'tasksByService'>
 
-/** Made once for each picture, and again only for services that changed. */
-export const topologyOf = ({ networks, services, nodes, tasksByService }: Picture): Topology =>
-  linkedPicture(services, networks, nodes, tasksByService)
+/** Memoized per snapshot. Unchanged services are reused between snapshots. */
+export const topologyOf = ({ networks, services, nodes, tasksByService }: TopologyInput): Topology =>
+  buildTopologyCached(services, networks, nodes, tasksByService)
 
-const linkedPicture = remembered(linkPicture)
+const buildTopologyCached = memoize(buildTopology)
 
-function linkPicture(
-  services: Picture['services'],
-  networks: Picture['networks'],
-  nodes: Picture['nodes'],
-  tasksByService: Picture['tasksByService'],
+function buildTopology(
+  services: TopologyInput['services'],
+  networks: TopologyInput['networks'],
+  nodes: TopologyInput['nodes'],
+  tasksByService: TopologyInput['tasksByService'],
 ): Topology {
   const known = networksByReference(networks)
-  // The picture has them by name.
+  // Services are already sorted by name.
   const named = services.map((service) =>
     linkedService(service, tasksByService.get(service.id) ?? noTasks, known),
   )
@@ -74,15 +74,15 @@ function linkPicture(
     sortedBy([...Map.groupBy(named, ({ stack }) => stack)], ([stack]) => (stack === '' ? null : stack)),
   )
   const linked = [...stacks.values()].flat()
-  const servicesOn = new Map<string, LinkedService[]>()
-  const tasksOn = new Map<string, Task[]>()
+  const servicesByNetwork = new Map<string, LinkedService[]>()
+  const tasksByNode = new Map<string, Task[]>()
   for (const each of linked) {
-    for (const { id } of each.networks) listOf(servicesOn, id).push(each)
-    for (const task of each.tasks) if (task.nodeId !== null) listOf(tasksOn, task.nodeId).push(task)
+    for (const { id } of each.networks) listOf(servicesByNetwork, id).push(each)
+    for (const task of each.tasks) if (task.nodeId !== null) listOf(tasksByNode, task.nodeId).push(task)
   }
   return {
     networks: networks
-      .filter(({ scope, id }) => scope === 'swarm' || servicesOn.has(id))
+      .filter(({ scope, id }) => scope === 'swarm' || servicesByNetwork.has(id))
       .sort((a, b) => Number(b.ingress) - Number(a.ingress) || byName(a.name, b.name)),
     services: linked,
     nodes: sortedBy(
@@ -92,32 +92,33 @@ function linkPicture(
     zoneKey: zoneKeyOf(nodes),
     servicesById: new Map(linked.map((each) => [each.service.id, each])),
     stacks,
-    servicesOn,
-    tasksOn,
+    servicesByNetwork,
+    tasksByNode,
   }
 }
 
 const noTasks: readonly Task[] = []
 
-/** A service names its networks by id or by name, as it was created. */
-const networksByReference = remembered(
-  (networks: Picture['networks']): ReadonlyMap<string, Network> =>
+/** A service can refer to a network by id or by name. */
+const networksByReference = memoize(
+  (networks: TopologyInput['networks']): ReadonlyMap<string, Network> =>
     new Map(networks.flatMap((each) => [[each.name, each] as const, [each.id, each] as const])),
 )
 
-const ingressOf = remembered((networks: ReadonlyMap<string, Network>) =>
+const ingressOf = memoize((networks: ReadonlyMap<string, Network>) =>
   [...networks.values()].find((each) => each.ingress),
 )
 
-const linkedService = remembered(
+const linkedService = memoize(
   (service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) =>
     new LinkedService(service, all, networks),
 )
 
-const placesOfTasks = remembered((tasks: readonly Task[]): ReadonlyMap<string, number> => {
-  const places = new Map<string, number>()
-  for (const { nodeId } of tasks) if (nodeId !== null) places.set(nodeId, (places.get(nodeId) ?? 0) + 1)
-  return places
+const countTasksByNode = memoize((tasks: readonly Task[]): ReadonlyMap<string, number> => {
+  const taskCounts = new Map<string, number>()
+  for (const { nodeId } of tasks)
+    if (nodeId !== null) taskCounts.set(nodeId, (taskCounts.get(nodeId) ?? 0) + 1)
+  return taskCounts
 })
 
 function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
@@ -126,66 +127,70 @@ function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
   return found
 }
 
-/** As in the address: `service:shop_api`, `stack:shop`, `zone:a`; nodes by id, because hostnames may repeat. */
-export type ThingKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
-export interface Thing {
-  readonly kind: ThingKind
+/** Used in URL keys such as `service:shop_api` or `zone:a`. Nodes use ids, because hostnames are not unique. */
+export type MapItemKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
+export interface MapItemRef {
+  readonly kind: MapItemKind
   readonly id: string
 }
-export const keyOf = ({ kind, id }: Thing): string => `${kind}:${id}`
+export const keyOf = ({ kind, id }: MapItemRef): string => `${kind}:${id}`
 
-const kinds: readonly ThingKind[] = ['network', 'stack', 'service', 'zone', 'node']
-export function thingOf(key: string | undefined): Thing | null {
+const kinds: readonly MapItemKind[] = ['network', 'stack', 'service', 'zone', 'node']
+export function parseItemKey(key: string | undefined): MapItemRef | null {
   const [, word, id = ''] = /^(\w+):(.+)$/s.exec(key ?? '') ?? []
   const kind = kinds.find((each) => each === word)
   return kind === undefined ? null : { kind, id }
 }
 
-/** What belongs to no stack, or stands in no zone, is selected by a dash. */
+/** A dash stands for "no stack" or "no zone". */
 export const idOfGroup = (name: string): string => (name === '' ? '-' : name)
 export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: SwarmNode): string =>
   zoneKey === null ? '' : (labels[zoneKey] ?? '')
 
-/** What a selection, or else a filter, brings out. Everything else is set back. */
-export interface Focus {
-  /** Ids of services. */
+/** The items highlighted by the selection or, without one, by the filter. All others are dimmed. */
+export interface MapHighlight {
+  /** Ids of the selected services. */
   readonly chosen: ReadonlySet<string>
-  /** Ids of services that share a network with the chosen one, or that the filter lets through. */
-  readonly near: ReadonlySet<string>
+  /** Ids of services that share a network with the selected service or match the filter. */
+  readonly related: ReadonlySet<string>
   readonly networks: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>
-  /** Only tasks on these nodes are the selection's own; null: wherever they are. */
-  readonly only: ReadonlySet<string> | null
+  /** Limits the highlighted tasks to these nodes. Null means all nodes. */
+  readonly onlyOnNodes: ReadonlySet<string> | null
 }
 
 const none: ReadonlySet<string> = new Set()
 
-/** null where neither selection nor filter names anything that is there. */
-export function focusOf(topology: Topology, selected: Thing | null, filter: Filter): Focus | null {
-  const chosen = selected === null ? null : chosenOf(topology, selected)
-  if (selected === null || chosen === null) return filteredFocus(topology, filter)
+/** Returns null if there is no filter and no valid selection. */
+export function highlightOf(
+  topology: Topology,
+  selected: MapItemRef | null,
+  filter: Filter,
+): MapHighlight | null {
+  const chosen = selected === null ? null : selectedServicesOf(topology, selected)
+  if (selected === null || chosen === null) return filterHighlightOf(topology, filter)
   const [only] = chosen
-  const near =
+  const related =
     selected.kind === 'service' && only !== undefined
-      ? reachedBy(topology, only)
+      ? findReachableServices(topology, only)
       : filteredServices(topology, filter)
   const nodes = nodesOf(topology, selected)
   return {
     chosen: idsOf(chosen),
-    near: near === null ? none : idsOf(near),
+    related: related === null ? none : idsOf(related),
     networks:
       selected.kind === 'network'
         ? new Set(topology.networks.flatMap(({ name, id }) => (name === selected.id ? [id] : [])))
         : nodes === null
           ? new Set(chosen.flatMap(({ networks }) => networks.map(({ id }) => id)))
           : none,
-    nodes: nodes ?? new Set(chosen.flatMap(({ places }) => [...places.keys()])),
-    only: nodes,
+    nodes: nodes ?? new Set(chosen.flatMap(({ taskCounts }) => [...taskCounts.keys()])),
+    onlyOnNodes: nodes,
   }
 }
 
-/** The nodes that a selected node or zone stands for; null for anything else. */
-function nodesOf(topology: Topology, { kind, id }: Thing): ReadonlySet<string> | null {
+/** Returns null unless a node or zone is selected. */
+function nodesOf(topology: Topology, { kind, id }: MapItemRef): ReadonlySet<string> | null {
   if (kind === 'node') return new Set([id])
   if (kind !== 'zone') return null
   return new Set(
@@ -196,8 +201,8 @@ function nodesOf(topology: Topology, { kind, id }: Thing): ReadonlySet<string> |
 const idsOf = (services: readonly LinkedService[]): ReadonlySet<string> =>
   new Set(services.map(({ service }) => service.id))
 
-/** The services that a thing stands for; null where it is gone. */
-function chosenOf(topology: Topology, { kind, id }: Thing): readonly LinkedService[] | null {
+/** Returns null if the selected item no longer exists. */
+function selectedServicesOf(topology: Topology, { kind, id }: MapItemRef): readonly LinkedService[] | null {
   switch (kind) {
     case 'service': {
       const found = topology.services.find(({ service }) => service.name === id)
@@ -209,44 +214,44 @@ function chosenOf(topology: Topology, { kind, id }: Thing): readonly LinkedServi
     }
     case 'network': {
       const found = topology.networks.find(({ name }) => name === id)
-      return found === undefined ? null : (topology.servicesOn.get(found.id) ?? [])
+      return found === undefined ? null : (topology.servicesByNetwork.get(found.id) ?? [])
     }
     default: {
       const nodes = nodesOf(topology, { kind, id }) ?? none
       return topology.nodes.some((each) => nodes.has(each.id))
-        ? topology.services.filter(({ places }) => [...places.keys()].some((each) => nodes.has(each)))
+        ? topology.services.filter(({ taskCounts }) => [...taskCounts.keys()].some((each) => nodes.has(each)))
         : null
     }
   }
 }
 
-/** The services that one can talk to: through its networks, but not through ingress, which only lets clients in. */
-export function reachedBy(
+/** Finds services on the same networks. Ingress does not count, because it only carries incoming traffic. */
+export function findReachableServices(
   topology: Topology,
   { service, networks }: LinkedService,
 ): readonly LinkedService[] {
   const found = new Set(
-    networks.filter(({ ingress }) => !ingress).flatMap(({ id }) => topology.servicesOn.get(id) ?? []),
+    networks.filter(({ ingress }) => !ingress).flatMap(({ id }) => topology.servicesByNetwork.get(id) ?? []),
   )
   return [...found].filter((each) => each.service.id !== service.id)
 }
 
-/** What the toolbar asks for; everything empty lets all through. */
+/** The toolbar's filters. An empty filter matches everything. */
 export interface Filter {
-  readonly words: string
+  readonly query: string
   readonly stacks: readonly string[]
-  /** As in `zone=a`. */
+  /** For example `zone=a`. */
   readonly labels: readonly string[]
   readonly problems: boolean
 }
 
-const holds = (text: string, words: string): boolean =>
-  words
+const matchesQuery = (text: string, query: string): boolean =>
+  query
     .toLowerCase()
     .split(/\s+/)
     .every((word) => text.toLowerCase().includes(word))
 
-export function isUnwell({ service }: LinkedService): boolean {
+export function isUnhealthy({ service }: LinkedService): boolean {
   const { status } = serviceStatus(service)
   return status === 'bad' || status === 'warn'
 }
@@ -254,27 +259,27 @@ export function isUnwell({ service }: LinkedService): boolean {
 export const labelsOf = ({ labels }: SwarmNode): readonly string[] =>
   Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
 
-/** null where the filter asks nothing of services. */
+/** Returns null if no filter applies to services. */
 function filteredServices(topology: Topology, filter: Filter): readonly LinkedService[] | null {
-  const { words, stacks, problems } = filter
-  if (words === '' && stacks.length === 0 && !problems) return null
+  const { query, stacks, problems } = filter
+  if (query === '' && stacks.length === 0 && !problems) return null
   return topology.services.filter(
     (each) =>
-      (words === '' || holds(each.service.name, words)) &&
+      (query === '' || matchesQuery(each.service.name, query)) &&
       (stacks.length === 0 || stacks.includes(each.stack)) &&
-      (!problems || isUnwell(each)),
+      (!problems || isUnhealthy(each)),
   )
 }
 
-function filteredFocus(topology: Topology, filter: Filter): Focus | null {
+function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | null {
   const services = filteredServices(topology, filter)
-  const { words, labels, problems } = filter
+  const { query, labels, problems } = filter
   const nodes =
-    words === '' && labels.length === 0 && !problems
+    query === '' && labels.length === 0 && !problems
       ? null
       : topology.nodes.filter(
           (node) =>
-            (words === '' || holds(node.hostname, words)) &&
+            (query === '' || matchesQuery(node.hostname, query)) &&
             (labels.length === 0 || labelsOf(node).some((label) => labels.includes(label))) &&
             (!problems || nodeStatus(node).status === 'bad'),
         )
@@ -282,17 +287,21 @@ function filteredFocus(topology: Topology, filter: Filter): Focus | null {
   const onNodes = new Set(nodes?.map(({ id }) => id))
   return {
     chosen: none,
-    near:
+    related:
       services === null
-        ? idsOf(topology.services.filter(({ places }) => [...places.keys()].some((id) => onNodes.has(id))))
+        ? idsOf(
+            topology.services.filter(({ taskCounts }) =>
+              [...taskCounts.keys()].some((id) => onNodes.has(id)),
+            ),
+          )
         : idsOf(services),
     networks: none,
     nodes: onNodes,
-    only: null,
+    onlyOnNodes: null,
   }
 }
 
-/** A label that says where nodes stand, if most have it; its values part them into groups. */
+/** Finds a location label, such as `zone` or `rack`, that most nodes have and that splits them into groups. */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()
   const counts = new Map<string, number>()
@@ -310,14 +319,14 @@ function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   return fit.sort((a, b) => a[1].size - b[1].size)[0]?.[0] ?? null
 }
 
-/** One sentence or two about what is selected, as the bar under the map says them. */
-export function sentenceOf(topology: Topology, selected: Thing): string | null {
-  const chosen = chosenOf(topology, selected)
+/** The summary for the bar below the map. */
+export function describeSelection(topology: Topology, selected: MapItemRef): string | null {
+  const chosen = selectedServicesOf(topology, selected)
   if (chosen === null) return null
   const tasks = chosen.reduce((sum, each) => sum + each.tasks.length, 0)
-  const nodes = new Set(chosen.flatMap(({ places }) => [...places.keys()]))
-  const count = (number: number, one: string): string =>
-    `${number.toLocaleString('en-US')} ${one}${number === 1 ? '' : 's'}`
+  const nodes = new Set(chosen.flatMap(({ taskCounts }) => [...taskCounts.keys()]))
+  const count = (number: number, noun: string): string =>
+    `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
   const [only] = chosen
   switch (selected.kind) {
     case 'service': {
@@ -325,8 +334,8 @@ export function sentenceOf(topology: Topology, selected: Thing): string | null {
       const inner = only.networks.filter(({ ingress }) => !ingress)
       const through =
         inner.length === 0
-          ? 'It is in no network with other services.'
-          : `It reaches ${count(reachedBy(topology, only).length, 'service')} through ${inner.length > 2 ? `${inner.length} networks` : inner.map(({ name }) => name).join(' and ')}.`
+          ? 'It shares no network with other services.'
+          : `It reaches ${count(findReachableServices(topology, only).length, 'service')} through ${inner.length > 2 ? `${inner.length} networks` : inner.map(({ name }) => name).join(' and ')}.`
       return `${count(tasks, 'task')} on ${count(nodes.size, 'node')}. ${through}`
     }
     case 'stack':
@@ -337,10 +346,11 @@ export function sentenceOf(topology: Topology, selected: Thing): string | null {
         : `${count(chosen.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     default: {
       const own = [...(nodesOf(topology, selected) ?? [])]
-      const here = own.reduce((sum, id) => sum + (topology.tasksOn.get(id)?.length ?? 0), 0)
-      if (here === 0) return selected.kind === 'node' ? 'No task is on it.' : 'No task is there.'
+      const taskCount = own.reduce((sum, id) => sum + (topology.tasksByNode.get(id)?.length ?? 0), 0)
+      if (taskCount === 0)
+        return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
       const where = selected.kind === 'node' ? '' : ` on ${count(own.length, 'node')}`
-      return `${count(here, 'task')} of ${count(chosen.length, 'service')}${where}.`
+      return `${count(taskCount, 'task')} of ${count(chosen.length, 'service')}${where}.`
     }
   }
 }

@@ -1,4 +1,4 @@
-// The ways to a further cluster, where the start page has no room for them.
+// A compact menu for adding clusters, used when the start page shows a list.
 import { Button, Menu, Modal } from '@mantine/core'
 import {
   IconDeviceDesktopSearch,
@@ -10,12 +10,12 @@ import {
 import { useState } from 'react'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
-import { FoundList } from './FoundPlaces.tsx'
+import { DiscoveredHostList } from './DiscoveredHosts.tsx'
 import { useOpenDemo } from './useOpenDemo.ts'
 
 const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
 
-/** @param hasDemo the demo swarm is in the list already */
+/** @param hasDemo whether the demo swarm is already in the list */
 export function AddClusterMenu({ hasDemo }: { readonly hasDemo: boolean }) {
   const dialogs = useConnectionDialogs()
   const setup = useStartSetup()
@@ -50,7 +50,7 @@ export function AddClusterMenu({ hasDemo }: { readonly hasDemo: boolean }) {
         </Menu.Dropdown>
       </Menu>
       <Modal opened={isSearching} onClose={() => setSearching(false)} title="Found on this computer">
-        <FoundList />
+        <DiscoveredHostList />
       </Modal>
     </>
   )

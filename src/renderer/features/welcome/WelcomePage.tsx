@@ -1,4 +1,4 @@
-// All clusters at a glance, and the ways to add one.
+// The start page: an overview of all clusters, with options to add one.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
@@ -7,45 +7,45 @@ import { IconArrowRight } from '@tabler/icons-react'
 import { useConnections } from '../../api/cluster.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHeader.tsx'
 import { hexagonPath } from '../../ui/hexagon.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { glanceSummary } from '../../../shared/model/connectionStatus.ts'
+import { formatStatusCounts } from '../../../shared/model/connectionStatus.ts'
 import { usePageTitle } from '../frame/usePageTitle.ts'
 import { SetupInvitation } from '../setup/SetupInvitation.tsx'
 import { SetupList } from '../setup/SetupList.tsx'
 import { ClusterCard } from './ClusterCard.tsx'
-import { FoundPlaces } from './FoundPlaces.tsx'
-import { LatestFromHere } from './LatestFromHere.tsx'
+import { DiscoveredHosts } from './DiscoveredHosts.tsx'
+import { RecentActivity } from './RecentActivity.tsx'
 import { ClusterListPage } from './ClusterListPage.tsx'
 import { useOpenDemo } from './useOpenDemo.ts'
 import classes from './WelcomePage.module.css'
 
-/** More clusters than this are a list. */
-const mostCards = 6
+/** With more clusters than this, the page shows a table instead of cards. */
+const MAX_CARDS = 6
 
 export function WelcomePage() {
   const { list, error } = useConnections()
   const { isPending } = useQuery(appInfoQuery(useClient()))
-  const isAdmin = useProgramBlock() === null && !isPending
+  const isAdmin = useGlobalRoleBlock() === null && !isPending
   usePageTitle('Your clusters')
-  if (list !== null && list.length > mostCards) return <ClusterListPage list={list} />
+  if (list !== null && list.length > MAX_CARDS) return <ClusterListPage list={list} />
   const isFirst = list?.length === 0
   return (
     <div className={classes.page}>
       <div className={classes.head}>
-        <PageHead
+        <PageHeader
           title={isFirst ? 'Welcome' : 'Your clusters'}
-          note={list === null ? undefined : glanceSummary(list.map((each) => each.glance))}
+          note={list === null ? undefined : formatStatusCounts(list.map((each) => each.glance))}
         />
       </div>
       <div className={classes.main}>
         {error !== null && <ErrorNotice error={error} title="Your clusters could not be read." />}
-        {list === null && error === null && <LoadingRows label="Reading your clusters" />}
+        {list === null && error === null && <LoadingRows label="Loading your clusters" />}
         {isFirst && !isAdmin && !isPending && (
-          <EmptyState title="No clusters">An admin chooses the clusters that your token shows.</EmptyState>
+          <EmptyState title="No clusters">Ask an admin to give your token access to a cluster.</EmptyState>
         )}
         {isFirst && isAdmin && (
           <>
@@ -64,20 +64,20 @@ export function WelcomePage() {
             <SetupList />
             {isAdmin && <SetupInvitation />}
             {isAdmin && !list.some((each) => each.connection.demo) && <DemoInvitation />}
-            <LatestFromHere />
+            <RecentActivity />
           </>
         )}
       </div>
       {isAdmin && (
         <aside className={classes.aside} aria-label="Add a cluster">
-          <FoundPlaces />
+          <DiscoveredHosts />
         </aside>
       )}
     </div>
   )
 }
 
-// The way in for whoever has no swarm at hand: a simulated one, marked as such everywhere.
+// Invites users without a swarm to try the simulated one.
 
 function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
   const dialogs = useConnectionDialogs()
@@ -101,13 +101,11 @@ function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
         </g>
       </svg>
       <div className={classes.heroWords}>
-        <h2>
-          {isFirst ? 'Reach a swarm, or look around in a simulated one' : 'Look around in a demo swarm'}
-        </h2>
+        <h2>{isFirst ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
         <p>
           {isFirst
-            ? 'Add a cluster from the places found on this machine or by its address; nothing is installed on it. The demo swarm runs inside Swarmdeck: tasks start, fail and move, and everything can be tried without harm.'
-            : 'It runs inside Swarmdeck: tasks start, fail and move, and everything can be tried without harm.'}
+            ? 'To add a cluster, connect to a manager, one of the servers that control the swarm. Pick a host found on this computer or enter an address; nothing is installed on it. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
+            : 'It is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
         </p>
       </div>
       <div className={classes.heroActions}>

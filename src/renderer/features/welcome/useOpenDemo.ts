@@ -3,9 +3,9 @@ import { useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/notifyError.ts'
 
-/** A failure is told in a notice. */
+/** Errors are shown as notifications. */
 export function useOpenDemo(): { readonly openDemo: () => Promise<void>; readonly busy: boolean } {
   const client = useClient()
   const navigate = useNavigate()
@@ -17,7 +17,7 @@ export function useOpenDemo(): { readonly openDemo: () => Promise<void>; readonl
       await navigate(address.overview(id))
     } catch (error) {
       setBusy(false)
-      tellFailure(error)
+      notifyError(error)
     }
   }
   return { openDemo, busy }

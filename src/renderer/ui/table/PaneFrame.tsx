@@ -1,20 +1,20 @@
-// The frame of what is told about the marked row: its status and name, what can be done, and the way to its page.
+// The layout of a row's details pane: status, name, actions and a link to its page.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'
-import type { StatusAndWord } from '../status.ts'
+import type { LabeledStatus } from '../status.ts'
 import { StatusGlyph } from '../StatusGlyph.tsx'
 import type { PaneProps } from './DataTable.tsx'
 import classes from './PaneFrame.module.css'
 
 export interface PaneFrameProps extends Omit<PaneProps<never>, 'row'> {
   readonly label: string
-  readonly status: StatusAndWord
+  readonly status: LabeledStatus
   readonly name: string
   readonly facts?: ReactNode
   readonly actions?: ReactNode
-  /** The page of the row, where it has one. */
+  /** The row's page, if it has one. */
   readonly to?: string
   readonly children: ReactNode
 }
@@ -49,15 +49,18 @@ export function PaneFrame(props: PaneFrameProps) {
   )
 }
 
-/** A list in a pane: as high as its rows, but at most half of it. */
+/** Sizes a list to its rows, up to half of the pane's height. */
 export function PaneList({ rows, children }: { readonly rows: number; readonly children: ReactNode }) {
   return (
-    <div className={classes.list} style={{ flexBasis: headsHeight + Math.max(1, rows) * rowHeight }}>
+    <div
+      className={classes.list}
+      style={{ flexBasis: HEADERS_HEIGHT_PX + Math.max(1, rows) * ROW_HEIGHT_PX }}
+    >
       {children}
     </div>
   )
 }
 
-/** Of the panel and of the table, with a line to spare. */
-const headsHeight = 110
-const rowHeight = 28
+/** The panel header and table header, plus one spare line. */
+const HEADERS_HEIGHT_PX = 110
+const ROW_HEIGHT_PX = 28

@@ -1,4 +1,4 @@
-// The row above a table: title, filter, facets, and at the right the choice of columns and Create.
+// The toolbar above a table: title, filter, facets, column picker and create button.
 import { Kbd, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useContext, useEffect, useRef, type ReactNode, type RefObject } from 'react'
@@ -10,44 +10,44 @@ import classes from './DataTable.module.css'
 export interface TableToolbarProps<Row> {
   readonly title: ReactNode
   readonly tabs?: ReactNode
-  /** What the filter finds; `Filter` where left out. */
+  /** Defaults to `Filter`. */
   readonly placeholder?: string
   readonly filter: string
   readonly onFilter: (filter: string) => void
-  /** ArrowDown in the filter. */
+  /** Called when ArrowDown is pressed in the filter. */
   readonly onEnterTable: () => void
   readonly facets: readonly Facet<Row>[]
   readonly optionsOf: (facet: Facet<Row>) => readonly FacetOption[]
   readonly totalOf: (facet: Facet<Row>) => number
   readonly selected: Readonly<Record<string, readonly string[]>>
   readonly onFacet: (id: string, values: readonly string[]) => void
-  /** True where little room is left: what is not set moves into one menu. */
+  /** Moves unused facets into an overflow menu. */
   readonly narrow: boolean
   readonly end: ReactNode
 }
 
-/** The values of a joined facet that a narrow toolbar has room for. */
-const usualRoom = 3
+/** The number of buttons that a joined facet shows in a narrow toolbar. */
+const DEFAULT_NARROW_OPTIONS = 3
 
-/** `/` focuses the filter from anywhere on the page; Esc in it clears it, then leaves it. */
+/** `/` focuses the filter from anywhere on the page. Esc clears it, and a second Esc blurs it. */
 export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const input = useRef<HTMLInputElement>(null)
-  useSlash(input)
+  useFilterShortcut(input)
   const choiceOf = (facet: Facet<Row>): FacetChoice => ({
     label: facet.label,
     options: () => props.optionsOf(facet),
     selected: props.selected[facet.id] ?? [],
     onChange: (values: readonly string[]) => props.onFacet(facet.id, values),
   })
-  // What is chosen always stays in sight.
-  const hasRoom = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
+  // Selected values are always visible.
+  const fits = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
     !props.narrow ||
-    index < (facet.narrowRoom ?? usualRoom) ||
+    index < (facet.maxNarrowOptions ?? DEFAULT_NARROW_OPTIONS) ||
     (props.selected[facet.id] ?? []).includes(option.value)
-  const withoutRoom = (facet: Facet<Row>): readonly FacetChoice[] => {
+  const getOverflow = (facet: Facet<Row>): readonly FacetChoice[] => {
     const choice = choiceOf(facet)
     if (facet.kind === 'menu') return choice.selected.length === 0 ? [choice] : []
-    const options = props.optionsOf(facet).filter((option, index) => !hasRoom(facet, option, index))
+    const options = props.optionsOf(facet).filter((option, index) => !fits(facet, option, index))
     return options.length === 0 ? [] : [{ ...choice, options: () => options }]
   }
   const scope = useContext(TableScope)
@@ -88,18 +88,18 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
       {props.facets.map((facet) => {
         const choice = choiceOf(facet)
         if (facet.kind === 'joined') {
-          const options = props.optionsOf(facet).filter((option, index) => hasRoom(facet, option, index))
+          const options = props.optionsOf(facet).filter((option, index) => fits(facet, option, index))
           return <FacetGroup key={facet.id} {...choice} options={options} total={props.totalOf(facet)} />
         }
         return props.narrow && choice.selected.length === 0 ? null : <FacetMenu key={facet.id} {...choice} />
       })}
-      <MoreFacets facets={props.narrow ? props.facets.flatMap(withoutRoom) : []} />
+      <MoreFacets facets={props.narrow ? props.facets.flatMap(getOverflow) : []} />
       <div className={classes.toolbarEnd}>{props.end}</div>
     </div>
   )
 }
 
-function useSlash(input: RefObject<HTMLInputElement | null>): void {
+function useFilterShortcut(input: RefObject<HTMLInputElement | null>): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented)

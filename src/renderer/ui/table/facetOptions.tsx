@@ -1,33 +1,33 @@
-// The values a facet offers, in order, with their counts. What is chosen stays offered even where nothing has it now.
+// Builds a facet's sorted options with their counts. Selected values are listed even if no row has them.
 import { byName } from '../../../shared/text/byName.ts'
 import type { FacetOption } from '../FacetGroup.tsx'
 import type { Facet } from './column.ts'
 import type { TableModel } from './useTableModel.ts'
 import type { TableState } from './useTableState.ts'
 
-/** The options of each facet; put together when they are first asked for. */
+/** Options are computed on first use and cached. */
 export function facetOptions<Row>(
   model: Pick<TableModel<Row>, 'countsOf'>,
   selected: TableState['facets'],
 ): (facet: Facet<Row>) => readonly FacetOption[] {
-  const known = new Map<Facet<Row>, readonly FacetOption[]>()
+  const cache = new Map<Facet<Row>, readonly FacetOption[]>()
   return (facet) => {
-    const options = known.get(facet) ?? optionsWith(facet, model.countsOf(facet), selected[facet.id] ?? [])
-    known.set(facet, options)
+    const options = cache.get(facet) ?? buildOptions(facet, model.countsOf(facet), selected[facet.id] ?? [])
+    cache.set(facet, options)
     return options
   }
 }
 
-function optionsWith<Row>(
+function buildOptions<Row>(
   { order, render }: Facet<Row>,
   counts: ReadonlyMap<string, number>,
   selected: readonly string[],
 ): readonly FacetOption[] {
-  const place = (value: string): number => {
+  const rank = (value: string): number => {
     const at = order?.indexOf(value) ?? -1
     return at < 0 ? Number.MAX_SAFE_INTEGER : at
   }
   return [...new Set([...counts.keys(), ...selected])]
-    .sort((a, b) => place(a) - place(b) || byName(a, b))
+    .sort((a, b) => rank(a) - rank(b) || byName(a, b))
     .map((value) => ({ value, label: render?.(value) ?? value, count: counts.get(value) ?? 0 }))
 }

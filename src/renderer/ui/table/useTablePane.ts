@@ -1,13 +1,12 @@
-// Which row's details are shown, and where: beside the rows in a wide window, else below them once the user asks for it.
+// Tracks the row in the details pane. The pane is at the side in a wide window, and otherwise opens below on request.
 import { useDebouncedValue, useLocalStorage } from '@mantine/hooks'
 import { useCallback, useState } from 'react'
 
 export interface TablePaneInput {
-  /** The rows that are shown, in their order. */
+  /** The visible rows, in display order. */
   readonly ids: readonly string[]
-  /** False: this table has no details. */
   readonly hasPane: boolean
-  /** Of the table; null until it is known. */
+  /** The table's width, or null until it is measured. */
   readonly width: number | null
   readonly control?: PaneControl | undefined
 }
@@ -18,49 +17,48 @@ export interface PaneControl {
   readonly onChange: (id: string | null) => void
 }
 
-/** From here on half of the window would stay empty. */
-const wideFrom = 1900
-/** Held arrow keys pass many rows: the one they stop at is shown. */
-const restMs = 120
+/** At this width, half of the window would otherwise be empty. */
+const SIDE_PANE_MIN_WIDTH_PX = 1900
+/** Avoids rendering the pane for every row while an arrow key is held. */
+const DEBOUNCE_MS = 120
 
 export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
-  const [isWanted, want] = useLocalStorage({
+  const [isEnabled, setEnabled] = useLocalStorage({
     key: 'swarmdeck.pane',
     defaultValue: true,
     getInitialValueInEffect: false,
   })
-  const [markedId, setMarked] = useState<string | null>(null)
+  const [activeId, setActiveId] = useState<string | null>(null)
   const [localId, setLocalId] = useState<string | null>(null)
   const belowId = control === undefined ? localId : control.id
   const setBelow = control?.onChange ?? setLocalId
   const controlledId = control?.id ?? null
-  const [restingId] = useDebouncedValue(markedId, restMs, { leading: true })
-  const canBeBeside = hasPane && (width ?? 0) >= wideFrom && ids.length > 0
-  const isBeside = canBeBeside && (isWanted || controlledId !== null)
+  const [debouncedId] = useDebouncedValue(activeId, DEBOUNCE_MS, { leading: true })
+  const canBeBeside = hasPane && (width ?? 0) >= SIDE_PANE_MIN_WIDTH_PX && ids.length > 0
+  const isBeside = canBeBeside && (isEnabled || controlledId !== null)
   const first = ids[0] ?? null
-  const besideId = controlledId ?? (restingId !== null && ids.includes(restingId) ? restingId : first)
-  /** The keyboard or a click is on this row now. */
+  const besideId = controlledId ?? (debouncedId !== null && ids.includes(debouncedId) ? debouncedId : first)
   const isOpened = belowId !== null
   const mark = useCallback(
     (id: string) => {
-      setMarked(id)
+      setActiveId(id)
       if (isOpened) setBelow(id)
     },
     [isOpened, setBelow],
   )
   const close = useCallback(() => {
-    if (isBeside) want(false)
+    if (isBeside) setEnabled(false)
     setBelow(null)
-  }, [isBeside, want, setBelow])
+  }, [isBeside, setEnabled, setBelow])
   const toggle = () => {
     if (isBeside) close()
-    else if (canBeBeside) want(true)
+    else if (canBeBeside) setEnabled(true)
     else setBelow(belowId === null ? first : null)
   }
   return {
     canBeBeside,
     isBeside,
-    /** null: none is shown. */
+    /** Null if the pane is closed. */
     id: isBeside ? besideId : belowId,
     mark,
     showBelow: setBelow,

@@ -1,5 +1,4 @@
-// For tests: a file of the corpus with all that lies beside it, as the screen or a script would hand it in; and what
-// Swarmdeck makes of it, in the shape of a recording.
+// Loads a corpus file with its support files and converts it to requests in the format of a CLI recording.
 import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { withObjectIds } from '../../../main/core/compose/convert/fileObjects.ts'
@@ -7,22 +6,21 @@ import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { type Json, stackRequests } from '../../../main/core/compose/stackRequests.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { corpusPath } from './goldens.ts'
-import { corpusEnv, corpusFolder, inOrder, settled } from './recording.ts'
-import type { Recorded } from './recordingEngine.ts'
+import { corpusEnv, corpusFolder, sortRequests, sortUnstableLists } from './recording.ts'
+import type { RecordedRequest } from './recordingEngine.ts'
 
 /** @param name without `.yml` */
 export function corpusSource(folder: string, name: string): StackSource {
-  const beside = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
+  const paths = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => `${entry.parentPath}/${entry.name}`.slice(corpusPath(folder).length).replace(/^\/+/, ''))
     .filter((path) => path === `${name}.yml` || path.includes('/') || !path.endsWith('.yml'))
   return textSource(
-    Object.fromEntries([...beside].map((path) => [path, readFileSync(corpusPath(folder, path), 'utf8')])),
+    Object.fromEntries([...paths].map((path) => [path, readFileSync(corpusPath(folder, path), 'utf8')])),
     `${name}.yml`,
   )
 }
 
-/** A stack of these files, by path. */
 export const textSource = (files: Readonly<Record<string, string>>, compose: string): StackSource => ({
   files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
   compose: [compose],
@@ -31,12 +29,12 @@ export const textSource = (files: Readonly<Record<string, string>>, compose: str
 })
 
 export interface Outcome {
-  /** What is wrong, a sentence; null where it can be deployed. */
+  /** The first error message, or null if the stack can be deployed. */
   readonly refused: string | null
-  readonly requests: readonly Recorded[]
+  readonly requests: readonly RecordedRequest[]
 }
 
-/** Loads and converts, as a deploy does before it asks the engine anything. */
+/** Loads and converts the source, as a deploy does before it contacts Docker. */
 export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   const { file, problems } = loadStack(source)
   const error = problems.find(({ severity }) => severity === 'error')
@@ -50,13 +48,13 @@ export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   }
 }
 
-/** As the recording engine would have written them down: with its ids. */
-function requestsOf(wanted: ReturnType<typeof stackRequests>): readonly Recorded[] {
-  const post = (kind: string, body: Json): Recorded => ({
+/** Uses the same format and IDs as the recording engine. */
+function requestsOf(desired: ReturnType<typeof stackRequests>): readonly RecordedRequest[] {
+  const post = (kind: string, body: Json): RecordedRequest => ({
     method: 'POST',
     path: `/${kind}/create`,
     query: {},
-    body: settled(JSON.parse(JSON.stringify(body))),
+    body: sortUnstableLists(JSON.parse(JSON.stringify(body))),
   })
   const ids = (
     kind: 'secret' | 'config',
@@ -66,14 +64,14 @@ function requestsOf(wanted: ReturnType<typeof stackRequests>): readonly Recorded
     Object.fromEntries(
       [...own.map(({ name }) => name), ...external].map((name) => [name, `${kind}-id-of-${name}`]),
     )
-  const known = {
-    secrets: ids('secret', wanted.secrets, wanted.externalSecrets),
-    configs: ids('config', wanted.configs, wanted.externalConfigs),
+  const objectIds = {
+    secrets: ids('secret', desired.secrets, desired.externalSecrets),
+    configs: ids('config', desired.configs, desired.externalConfigs),
   }
-  return inOrder([
-    ...wanted.networks.map(({ body }) => post('networks', body)),
-    ...wanted.secrets.map(({ body }) => post('secrets', body)),
-    ...wanted.configs.map(({ body }) => post('configs', body)),
-    ...wanted.services.map(({ spec }) => post('services', withObjectIds(spec, known))),
+  return sortRequests([
+    ...desired.networks.map(({ body }) => post('networks', body)),
+    ...desired.secrets.map(({ body }) => post('secrets', body)),
+    ...desired.configs.map(({ body }) => post('configs', body)),
+    ...desired.services.map(({ spec }) => post('services', withObjectIds(spec, objectIds))),
   ])
 }

@@ -1,27 +1,27 @@
-// For tests: the docker CLIs of this machine, and what they send when they deploy a stack file.
+// Finds and runs the locally installed Docker CLIs.
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 
 export interface DockerCli {
   readonly path: string
-  /** As in `20.10.24`. */
+  /** For example `20.10.24`. */
   readonly version: string
 }
 
-export interface CliAnswer {
+export interface CliResult {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Runs a CLI with an environment of its own, so that no context, login or variable of the machine gets in. */
+/** Uses a clean environment, so that local contexts, credentials and variables have no effect. */
 export function runCli(
   path: string,
   args: readonly string[],
   folder: string = tmpdir(),
   env: Readonly<Record<string, string>> = {},
-): Promise<CliAnswer> {
+): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(path, args, {
       cwd: folder,
@@ -35,15 +35,14 @@ export function runCli(
     })
     let stdout = ''
     let stderr = ''
-    child.stdout.on('data', (piece) => (stdout += String(piece)))
-    child.stderr.on('data', (piece) => (stderr += String(piece)))
+    child.stdout.on('data', (chunk) => (stdout += String(chunk)))
+    child.stderr.on('data', (chunk) => (stderr += String(chunk)))
     child.on('error', reject)
     child.on('close', (code) => resolve({ code, stdout, stderr }))
   })
 }
 
-/** Null where there is no CLI at `path`. */
-export async function cliAt(path: string): Promise<DockerCli | null> {
+export async function findCli(path: string): Promise<DockerCli | null> {
   if (!existsSync(path)) return null
   try {
     const { code, stdout } = await runCli(path, ['--version'])

@@ -1,17 +1,17 @@
-// For tests: the recordings that are kept beside the corpus, and how they are made anew:
+// Reads the golden CLI recordings for the corpus. To regenerate them, run:
 //   node_modules/.bin/node src/testing/compose/corpus/goldens.ts [part of a file's name]
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { cliAt, type DockerCli } from './dockerCli.ts'
+import { findCli, type DockerCli } from './dockerCli.ts'
 import { record, type Recording, type Recordings } from './recording.ts'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
 export const folders = ['good', 'stacks'] as const
 export const corpusPath = (folder: string, file = ''): string => join(here, folder, file)
 
-/** Names of the corpus's files without `.yml`, by folder. */
+/** File names without `.yml`. */
 export const corpusFiles = (folder: (typeof folders)[number]): readonly string[] =>
   readdirSync(corpusPath(folder))
     .filter((name) => name.endsWith('.yml'))
@@ -24,41 +24,40 @@ export function golden(folder: string, name: string): Recordings {
 
 const goldenPath = (folder: string, name: string): string => join(here, 'goldens', folder, `${name}.json`)
 
-/** The three engines that Swarmdeck is tried on, each with the CLI of its release, where this machine has them. */
+/** The three Docker releases that Swarmdeck is tested with, and the path of each CLI if it is installed. */
 export const releases = [
   { apiVersion: '1.41', path: '/usr/bin/docker' },
   { apiVersion: '1.45', path: '/var/tmp/lab-base-trixie/usr/bin/docker' },
   { apiVersion: '1.51', path: '/var/tmp/lab-base-sid/usr/bin/docker' },
 ] as const
 
-/** Compact, one request a line, so that a change is seen as one. */
-function written(recordings: Recordings): string {
-  const parts = Object.entries(recordings).map(([version, { requests, ...rest }]) => {
+/** Writes one request per line to keep diffs readable. */
+function serialize(recordings: Recordings): string {
+  const entries = Object.entries(recordings).map(([version, { requests, ...rest }]) => {
     const lines = requests.map((request) => JSON.stringify(request)).join(',\n')
     return `"${version}":{${JSON.stringify(rest).slice(1, -1)},"requests":[\n${lines}]}`
   })
-  return `{${parts.join(',\n')}}\n`
+  return `{${entries.join(',\n')}}\n`
 }
 
-async function recordAll(only: string): Promise<void> {
+async function recordAll(nameFilter: string): Promise<void> {
   const clis: DockerCli[] = []
   for (const { path } of releases) {
-    const cli = await cliAt(path)
-    if (cli === null)
-      throw new Error(`There is no docker CLI at ${path}: see e2e/lab/lab.sh, which makes it.`)
+    const cli = await findCli(path)
+    if (cli === null) throw new Error(`No Docker CLI found at ${path}. Install it with e2e/lab/lab.sh.`)
     clis.push(cli)
   }
   for (const folder of folders) {
     mkdirSync(join(here, 'goldens', folder), { recursive: true })
     for (const name of corpusFiles(folder)) {
-      if (!name.includes(only)) continue
+      if (!name.includes(nameFilter)) continue
       const recordings: Record<string, Recording> = {}
       for (const [index, { apiVersion }] of releases.entries()) {
-        // Versions of the file format that the CLI of then does not know are recorded with a later one
+        // If this release's CLI does not support the file's version, record with a later CLI.
         for (const cli of clis.slice(index)) {
-          const one = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
-          recordings[apiVersion] = one
-          if (one.refused === null) break
+          const recording = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
+          recordings[apiVersion] = recording
+          if (recording.refused === null) break
         }
       }
       for (const [version, { cli, refused }] of Object.entries(recordings)) {
@@ -66,7 +65,7 @@ async function recordAll(only: string): Promise<void> {
           `${folder}/${name} ${version} by ${cli}${refused === null ? '' : `: ${refused}`}\n`,
         )
       }
-      writeFileSync(goldenPath(folder, name), written(recordings))
+      writeFileSync(goldenPath(folder, name), serialize(recordings))
     }
   }
 }

@@ -1,73 +1,72 @@
-// Volumes on NFS and CIFS shares, as driver options of the local driver: saved shares by their names, others by their address.
+// Builds local driver options for NFS and CIFS volumes, from a saved share or an entered address.
 import type { YAMLMap } from 'yaml'
 import type { ShareProfile } from '../../../../shared/model/share.ts'
 import type { Adaptation } from '../../../../shared/model/stack.ts'
 import {
-  optionsInFile,
-  passwordPlace,
+  toStackFileOptions,
+  passwordPlaceholder,
   shareAddress,
-  shareAt,
+  shareFromAddress,
   passwordVariable,
   shareOptions,
 } from '../../../../shared/storage/shareOptions.ts'
-import type { Scene } from './scene.ts'
-import { mapping, quoted, word } from './yamlNodes.ts'
+import type { RuleContext } from './ruleContext.ts'
+import { mapping, quoted, plainScalar } from './yamlNodes.ts'
 
 const idOf = ({ id }: ShareProfile): string => `share:${id}`
 
-/** Saved ones come first: they have their version and options, and were tried. */
-export const shareWays = ({ stack }: Scene): Adaptation['ways'] => [
+/** Saved shares come first, because they include a version and options and have been tested. */
+export const shareChoices = ({ stack }: RuleContext): Adaptation['ways'] => [
   ...stack.shares.map((each) => ({
     id: idOf(each),
     label: `The saved share ${each.name} (${shareAddress(shareOptions(each.share))})`,
   })),
-  { id: 'nfs', label: 'An NFS share, the same for all nodes' },
-  { id: 'cifs', label: 'A CIFS share, the same for all nodes' },
+  { id: 'nfs', label: 'An NFS share used by all nodes' },
+  { id: 'cifs', label: 'A CIFS share used by all nodes' },
 ]
 
-/** The saved share that a way stands for; null where it stands for none. */
-export const savedShare = ({ stack }: Scene, way: string | null): ShareProfile | null =>
-  stack.shares.find((each) => idOf(each) === way) ?? null
+export const findSavedShare = ({ stack }: RuleContext, option: string | null): ShareProfile | null =>
+  stack.shares.find((each) => idOf(each) === option) ?? null
 
-/** What the user has to do for a saved share; empty where it is nothing. */
+/** Empty if the share has no password. */
 export const passwordHint = (profile: ShareProfile): string =>
   profile.password === 'none'
     ? ''
-    : `The password kept with ${profile.name} is not written into the file: give it in the variable ${passwordVariable(profile.name)}, each comma in it doubled.`
+    : `The saved password for ${profile.name} is not written to the file. Set it in the variable ${passwordVariable(profile.name)}, and double any commas in it.`
 
-/** @param text the address, where the way is no saved share. Where it is none the user is told so. */
-export function shareVolume(scene: Scene, way: string | null, text: string): YAMLMap {
-  const saved = savedShare(scene, way)
+/** @param text the address, unless the option is a saved share. An invalid address is reported as a problem. */
+export function shareVolume(context: RuleContext, option: string | null, text: string): YAMLMap {
+  const saved = findSavedShare(context, option)
   if (saved !== null) {
-    const options = shareOptions(saved.share, saved.password === 'none' ? '' : passwordPlace)
-    return volumeOf(optionsInFile(options, passwordVariable(saved.name)))
+    const options = shareOptions(saved.share, saved.password === 'none' ? '' : passwordPlaceholder)
+    return volumeOf(toStackFileOptions(options, passwordVariable(saved.name)))
   }
-  const kind = way === 'nfs' ? 'nfs' : 'cifs'
-  const typed = shareAt(text)
-  if (typed?.kind === kind) return volumeOf(shareOptions(typed, '${SHARE_PASSWORD}'))
-  const [form, example] =
+  const kind = option === 'nfs' ? 'nfs' : 'cifs'
+  const entered = shareFromAddress(text)
+  if (entered?.kind === kind) return volumeOf(shareOptions(entered, '${SHARE_PASSWORD}'))
+  const [format, example] =
     kind === 'nfs'
-      ? ['server:/path, as in nas.example.com:/export/data', 'SERVER:/PATH']
+      ? ['server:/path, such as nas.example.com:/export/data', 'SERVER:/PATH']
       : ['//server/share, or //user@server/share', '//SERVER/SHARE']
-  missing(scene, form)
-  return shareVolume(scene, kind, example)
+  reportMissingAddress(context, format)
+  return shareVolume(context, kind, example)
 }
 
 const volumeOf = (options: Readonly<Record<string, string>>): YAMLMap =>
   mapping({
-    driver: word('local'),
+    driver: plainScalar('local'),
     driver_opts: mapping(
       Object.fromEntries(Object.entries(options).map(([key, value]) => [key, quoted(value)])),
     ),
   })
 
-function missing(scene: Scene, form: string): void {
-  scene.stack.problems.push({
+function reportMissingAddress(context: RuleContext, format: string): void {
+  context.stack.problems.push({
     severity: 'error',
     code: 'adapt.shareMissing',
-    message: `${scene.path} needs the share’s address.`,
-    hint: `Enter ${form}.`,
-    path: scene.path,
-    place: scene.file.place(scene.node),
+    message: `${context.path} needs the share’s address.`,
+    hint: `Enter ${format}.`,
+    path: context.path,
+    place: context.file.place(context.node),
   })
 }

@@ -1,8 +1,8 @@
-// A second deploy, against what the docker CLI sent for it.
+// Compares the requests for a redeploy with those recorded from the Docker CLI.
 import { describe, expect, it } from 'vitest'
 import { corpusSource } from '../../../../testing/compose/corpus/corpusSource.ts'
-import { inOrder } from '../../../../testing/compose/corpus/recording.ts'
-import type { Recorded } from '../../../../testing/compose/corpus/recordingEngine.ts'
+import { sortRequests } from '../../../../testing/compose/corpus/recording.ts'
+import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
 import { digests, scenarios, secondDeploys } from '../../../../testing/compose/corpus/updates.ts'
 import { loadStack } from '../loadStack.ts'
 import { type Json, stackRequests } from '../stackRequests.ts'
@@ -10,8 +10,8 @@ import { withObjectIds } from './fileObjects.ts'
 import {
   imageOf,
   type LiveObject,
-  looksUpImage,
-  type LookedUp,
+  shouldResolveImage,
+  type ImageLookup,
   objectChange,
   objectRequest,
   sameValue,
@@ -20,25 +20,24 @@ import {
 } from './updateSpec.ts'
 
 const apiVersion = '1.51'
-const wanted = () => {
+const desiredRequests = () => {
   const { file } = loadStack(corpusSource('updates', 'second'))
   if (file === null) throw new Error('second.yml cannot be loaded')
   return stackRequests(file, 's', apiVersion)
 }
 
-const named = (list: readonly LiveObject[], name: string): LiveObject | null =>
+const findByName = (list: readonly LiveObject[], name: string): LiveObject | null =>
   list.find(({ Spec }) => Spec['Name'] === name) ?? null
 
-/** In the shape of a recording. */
-const sent = (kind: string, request: SpecRequest): Recorded => ({
+const toRecorded = (kind: string, request: SpecRequest): RecordedRequest => ({
   method: 'POST',
   path: request.kind === 'create' ? `/${kind}/create` : `/${kind}/${request.id}/update`,
   query: request.kind === 'create' ? {} : { version: String(request.version) },
   body: request.body,
 })
 
-/** What a registry with these digests says, as the service actions put it. */
-function lookUp(image: string, gone: readonly string[]): LookedUp {
+/** Fakes a registry lookup, in the format that the service actions return. */
+function lookUp(image: string, gone: readonly string[]): ImageLookup {
   const digest = gone.includes(image) ? undefined : digests[image]
   return digest === undefined
     ? { image, platforms: null }
@@ -51,38 +50,42 @@ function lookUp(image: string, gone: readonly string[]): LookedUp {
       }
 }
 
-/** The CLI leaves an empty architecture out. */
-const spoken = (value: unknown): unknown =>
+/** The CLI omits an empty architecture. */
+const omitEmptyArchitecture = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value).replaceAll('"Architecture":"",', ''))
 
 describe('a second deploy', () => {
   it.each(scenarios)('$name, as the docker CLI does', ({ name, resolveImage, gone }) => {
     const recorded = secondDeploys()[name]!
     const { services, secrets, configs } = recorded.live
-    const file = wanted()
+    const file = desiredRequests()
     const ids = {
       secrets: Object.fromEntries(file.secrets.map((each) => [each.name, `secret-id-of-${each.name}`])),
       configs: Object.fromEntries(file.configs.map((each) => [each.name, `config-id-of-${each.name}`])),
     }
     const lookups: string[] = []
     const requests = [
-      ...file.secrets.map(({ name: key, body }) => sent('secrets', objectRequest(named(secrets, key), body))),
-      ...file.configs.map(({ name: key, body }) => sent('configs', objectRequest(named(configs, key), body))),
+      ...file.secrets.map(({ name: key, body }) =>
+        toRecorded('secrets', objectRequest(findByName(secrets, key), body)),
+      ),
+      ...file.configs.map(({ name: key, body }) =>
+        toRecorded('configs', objectRequest(findByName(configs, key), body)),
+      ),
       ...file.services.map(({ name: key, spec }) => {
-        const present = named(services, key)
+        const current = findByName(services, key)
         const image = imageOf(spec)
-        const asks = looksUpImage(present, spec, resolveImage)
-        if (asks) lookups.push(image)
-        const answer = asks ? lookUp(image, gone ?? []) : null
-        return sent('services', serviceRequest(present, withObjectIds(spec, ids), resolveImage, answer))
+        const needsLookup = shouldResolveImage(current, spec, resolveImage)
+        if (needsLookup) lookups.push(image)
+        const lookup = needsLookup ? lookUp(image, gone ?? []) : null
+        return toRecorded('services', serviceRequest(current, withObjectIds(spec, ids), resolveImage, lookup))
       }),
     ]
     expect(lookups.toSorted()).toEqual(recorded.lookups)
     const posted = recorded.requests.filter(({ method }) => method === 'POST')
-    expect(spoken(inOrder(requests))).toEqual(posted)
+    expect(omitEmptyArchitecture(sortRequests(requests))).toEqual(posted)
   })
 
-  it('removes services first, and nothing but services, where it prunes', () => {
+  it('prunes only services, before sending anything else', () => {
     const { order, requests } = secondDeploys()['prunes']!
     expect(order).toEqual(['DELETE services', 'POST secrets', 'POST configs', 'POST services'])
     expect(requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)).toEqual([
@@ -91,22 +94,22 @@ describe('a second deploy', () => {
   })
 })
 
-describe('what an update of a secret or config would change', () => {
-  const of = (Spec: Json): LiveObject => ({ ID: 'id', Version: { Index: 1 }, Spec })
+describe('objectChange', () => {
+  const liveObject = (Spec: Json): LiveObject => ({ ID: 'id', Version: { Index: 1 }, Spec })
 
-  it('is its labels, which the engine takes', () => {
-    const present = of({ Name: 's_key', Labels: { a: '1' } })
-    expect(objectChange('secret', present, { Name: 's_key', Labels: { a: '2' }, Data: 'eA==' })).toEqual({
+  it('detects changed labels', () => {
+    const current = liveObject({ Name: 's_key', Labels: { a: '1' } })
+    expect(objectChange('secret', current, { Name: 's_key', Labels: { a: '2' }, Data: 'eA==' })).toEqual({
       labels: true,
       data: null,
       driver: false,
     })
   })
 
-  it('is its data, which the engine refuses, as far as it can be read', () => {
-    const present = of({ Name: 's_conf', Labels: {}, Data: 'YQ==' })
-    expect(objectChange('config', present, { Name: 's_conf', Data: 'Yg==' }).data).toBe(true)
-    expect(objectChange('config', present, { Name: 's_conf', Data: 'YQ==' })).toEqual({
+  it('detects changed config data', () => {
+    const current = liveObject({ Name: 's_conf', Labels: {}, Data: 'YQ==' })
+    expect(objectChange('config', current, { Name: 's_conf', Data: 'Yg==' }).data).toBe(true)
+    expect(objectChange('config', current, { Name: 's_conf', Data: 'YQ==' })).toEqual({
       labels: false,
       data: false,
       driver: false,
@@ -114,8 +117,8 @@ describe('what an update of a secret or config would change', () => {
   })
 })
 
-describe('two values', () => {
-  it('are the same whatever the order of their keys, and whether nothing is said as null or not at all', () => {
+describe('sameValue', () => {
+  it('ignores key order and treats null as absent', () => {
     expect(sameValue({ a: 1, b: [{ c: null }] }, { b: [{}], a: 1 })).toBe(true)
     expect(sameValue({ a: 0 }, {})).toBe(false)
     expect(sameValue([1, 2], [2, 1])).toBe(false)

@@ -1,18 +1,18 @@
-// Stacks that the docker CLI deployed to a real swarm, written back as files: deployed again from those, nothing changes.
+// Exports stacks that the Docker CLI deployed to a real swarm, and checks that redeploying changes nothing.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { dockerCli, labConnection, labShell, registry } from '../../../../testing/lab/labLink.ts'
+import { dockerCli, labConnection, labShell, registry } from '../../../../testing/lab/labConnection.ts'
 import { corpusPath } from '../../../../testing/compose/corpus/goldens.ts'
-import { exportLive } from './readLive.ts'
+import { exportLive } from './readLiveStack.ts'
 import { hasLab } from '../../../../testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()
-const stacks = 'lab-export'
-const stackOf = (name: string): string => `${stacks}-${name}`
-/** Those of the corpus that every engine takes as they are. */
+const prefix = 'lab-export'
+const stackOf = (name: string): string => `${prefix}-${name}`
+/** Corpus files that every Docker version deploys unchanged. */
 const names = [
   'anchors',
   'commands',
@@ -53,73 +53,73 @@ configs:
 `
 
 describe.skipIf(!hasLab)('a stack on a real swarm', () => {
-  let link: ReturnType<typeof labConnection>
+  let connection: ReturnType<typeof labConnection>
   let engine: Engine
   const deployed = new Set<string>()
 
   beforeAll(async () => {
-    link = labConnection()
-    engine = await link.ready(AbortSignal.timeout(120_000))
+    connection = labConnection()
+    engine = await connection.ready(AbortSignal.timeout(120_000))
     await dockerCli('volume', 'create', 'outside')
   })
-  // Tasks that end at once and are started again keep the machines busy for the next test.
+  // Tasks in a restart loop would keep the nodes busy during the next test.
   afterEach(async () => {
     if (deployed.size > 0) await labShell(`docker stack rm ${[...deployed].join(' ')}; true`)
     deployed.clear()
   })
   afterAll(async () => {
-    await labShell(`rm -rf /tmp/${stacks}; docker volume rm outside; true`)
-    await link.close()
+    await labShell(`rm -rf /tmp/${prefix}; docker volume rm outside; true`)
+    await connection.close()
   })
 
-  /** Lays the files down on the node and deploys the first of them there. */
+  /** Writes the files to the node and deploys `compose` there. */
   async function deploy(
     stack: string,
     files: Readonly<Record<string, Uint8Array>>,
     compose: string,
   ): Promise<void> {
     deployed.add(stack)
-    const lines = [`rm -rf /tmp/${stacks}`]
+    const lines = [`rm -rf /tmp/${prefix}`]
     for (const [path, data] of Object.entries(files)) {
-      const at = `/tmp/${stacks}/${path}`
+      const at = `/tmp/${prefix}/${path}`
       const text = Buffer.from(data).toString('base64')
       lines.push(`mkdir -p "$(dirname '${at}')" && echo '${text}' | base64 -d > '${at}'`)
     }
     lines.push(
-      `cd /tmp/${stacks} && GIVEN=x HOME=/home docker stack deploy --resolve-image never -c ${compose} ${stack}`,
+      `cd /tmp/${prefix} && GIVEN=x HOME=/home docker stack deploy --resolve-image never -c ${compose} ${stack}`,
     )
     await labShell(lines.join(' && '))
   }
   const exported = (source: StackSource): Record<string, Uint8Array> =>
     Object.fromEntries(source.files.map(({ path, text, encoding }) => [path, Buffer.from(text, encoding)]))
 
-  /** Every service of the stack as the engine keeps it, by name. */
-  async function kept(stack: string): Promise<unknown> {
+  /** The stored spec of each service in the stack, sorted by name. */
+  async function inspectSpecs(stack: string): Promise<unknown> {
     const ids = (await dockerCli('stack', 'services', '-q', stack)).split('\n').filter((id) => id !== '')
     const services: unknown = JSON.parse(await dockerCli('service', 'inspect', ...ids))
     const specs = Array.isArray(services) ? services.map((each: { Spec: { Name: string } }) => each.Spec) : []
     return specs.toSorted((a, b) => (a.Name < b.Name ? -1 : 1))
   }
 
-  it.each(names)('%s comes back as a file that changes nothing', async (name) => {
+  it.each(names)('exports %s to a file that redeploys without changes', async (name) => {
     const stack = stackOf(name)
-    const beside = readdirSync(corpusPath('good', 'files'))
+    const otherFiles = readdirSync(corpusPath('good', 'files'))
     await deploy(
       stack,
       Object.fromEntries([
         [`${name}.yml`, readFileSync(corpusPath('good', `${name}.yml`))],
-        ...beside.map((file) => [`files/${file}`, readFileSync(corpusPath('good', `files/${file}`))]),
+        ...otherFiles.map((file) => [`files/${file}`, readFileSync(corpusPath('good', `files/${file}`))]),
       ]),
       `${name}.yml`,
     )
-    const before = await kept(stack)
+    const before = await inspectSpecs(stack)
     const { source } = await exportLive(engine, { stack }, signal)
-    // Docker's command gives up where the engine still writes to a service that was only just made.
+    // The CLI fails if Docker is still updating a newly created service, so retry.
     await eventually(() => deploy(stack, exported(source), 'docker-compose.yml'))
-    expect(await kept(stack)).toEqual(before)
+    expect(await inspectSpecs(stack)).toEqual(before)
   })
 
-  it('goes on with the tasks that run, its networks, secrets and configs', async () => {
+  it('keeps running tasks, networks, secrets and configs when the export is redeployed', async () => {
     const stack = stackOf('running')
     await deploy(
       stack,
@@ -131,21 +131,21 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
       const seen = await dockerCli('service', 'ps', '--no-trunc', '--format', format, `${stack}_web`)
       expect(seen).toMatch(/^Running/m)
     })
-    const before = await kept(stack)
+    const before = await inspectSpecs(stack)
     const tasks = await dockerCli('service', 'ps', '-q', `${stack}_web`)
     const { source, notes } = await exportLive(engine, { stack }, signal)
     expect(source.files.find(({ path }) => path === 'configs/site')?.text).toBe('s')
     expect(source.files[0]?.text).toContain('- subnet: 172.30.9.0/24')
     expect(notes.join('\n')).toContain(`${stack}_key`)
     await deploy(stack, exported(source), 'docker-compose.yml')
-    expect(await kept(stack)).toEqual(before)
+    expect(await inspectSpecs(stack)).toEqual(before)
     expect(await dockerCli('service', 'ps', '-q', `${stack}_web`)).toBe(tasks)
 
-    const alone = await exportLive(engine, { service: `${stack}_web` }, signal)
-    expect(alone.source.files[0]?.text).toBe(source.files[0]?.text)
+    const singleService = await exportLive(engine, { service: `${stack}_web` }, signal)
+    expect(singleService.source.files[0]?.text).toBe(source.files[0]?.text)
   })
 
-  it('says so where there is no such stack or service', async () => {
+  it('rejects an unknown stack or service', async () => {
     await expect(exportLive(engine, { stack: 'nowhere' }, signal)).rejects.toMatchObject({
       code: 'engine.notFound',
     })

@@ -1,15 +1,15 @@
-// What people get to read, and what they are told the file cannot say.
+// Tests the exported text and the notes about settings that cannot be exported.
 import { describe, expect, it } from 'vitest'
 import { exportStack } from './exportStack.ts'
-import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveRecords.ts'
-import { isFromPool } from './serviceOut.ts'
-import { writtenBytes, writtenCpus } from './written.ts'
+import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveSchemas.ts'
+import { isFromPool } from './exportService.ts'
+import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 
 const namespace = { 'com.docker.stack.namespace': 'shop' }
 const digest = `sha256:${'a'.repeat(64)}`
 const pools = { ranges: ['10.0.0.0/8'], size: 24 }
 
-/** As an engine answers. */
+/** A service as the Docker API returns it. */
 const service = (name: string, container: object, template: object = {}, spec: object = {}) =>
   liveService.parse({
     ID: `id-${name}`,
@@ -69,7 +69,7 @@ const live = (change: Partial<LiveStack> = {}): LiveStack => ({
 const textOf = (stack: LiveStack): string => exportStack(stack).source.files[0]?.text ?? ''
 
 describe('a live stack', () => {
-  it('leaves out all that goes without saying', () => {
+  it('omits default values', () => {
     const { source, notes } = exportStack(live())
     expect(source.files).toEqual([
       {
@@ -80,18 +80,18 @@ describe('a live stack', () => {
     ])
     expect(source.compose).toEqual(['docker-compose.yml'])
     expect(notes).toEqual([
-      'The subnet 10.0.1.0/24 of shop_default may have been chosen by the swarm itself; it is left out, so that the next one is chosen too.',
+      'The subnet 10.0.1.0/24 of shop_default may have been assigned automatically. It is omitted so that Swarm can assign one again.',
     ])
   })
 
-  it('keeps what is said although the engine would do the same: tasks start again when it falls away', () => {
-    const said = service(
+  it('keeps explicit default values, because removing them would restart the tasks', () => {
+    const explicit = service(
       'shop_web',
       { StopGracePeriod: 10_000_000_000 },
       { RestartPolicy: { Condition: 'any', Delay: 5_000_000_000, MaxAttempts: 0 } },
       { UpdateConfig: update },
     )
-    expect(textOf(live({ services: [said] }))).toContain(`    stop_grace_period: 10s
+    expect(textOf(live({ services: [explicit] }))).toContain(`    stop_grace_period: 10s
     deploy:
       restart_policy:
         condition: any
@@ -102,7 +102,7 @@ describe('a live stack', () => {
 `)
   })
 
-  it('is written as people write it, with short names', () => {
+  it('uses conventional formatting and unprefixed names', () => {
     const web = service(
       'shop_web',
       {
@@ -209,11 +209,11 @@ configs:
 `)
     expect(source.files[1]).toEqual({ path: 'configs/site', text: 'site', encoding: 'utf8' })
     expect(notes).toEqual([
-      'The value of the secret shop_key cannot be read back, so the file expects it to be there: create it first where it is not.',
+      'The value of the secret shop_key cannot be read back, so it is declared as external. Create it before you deploy if it does not exist.',
     ])
   })
 
-  it('declares volumes under keys that no reader takes for a path', () => {
+  it('uses volume keys that cannot be mistaken for paths', () => {
     const Mounts = ['{{.Service.Name}}-{{.Task.Slot}}', 'd'].map((Source, index) => ({
       Type: 'volume',
       Source,
@@ -231,7 +231,7 @@ configs:
     name: "{{.Service.Name}}-{{.Task.Slot}}"`)
   })
 
-  it('keeps a config that is no text as it is', () => {
+  it('exports a binary config as base64', () => {
     const { source } = exportStack(
       live({
         configs: [
@@ -242,17 +242,17 @@ configs:
     expect(source.files[1]).toEqual({ path: 'configs/bin', text: '/wA=', encoding: 'base64' })
   })
 
-  it('names the image that runs where somebody changed it by hand, and says that the digest is open', () => {
+  it('exports a manually changed image and notes that its digest is omitted', () => {
     const { source, notes } = exportStack(
       live({ services: [service('shop_web', { Image: `nginx:1.27@${digest}` })] }),
     )
     expect(source.files[0]?.text).toContain('image: nginx:1.27\n')
     expect(notes).toContain(
-      `shop_web runs nginx:1.27@${digest}; the file names nginx:1.27 and leaves the digest open.`,
+      `shop_web runs nginx:1.27@${digest}. The file uses nginx:1.27 without the digest.`,
     )
   })
 
-  it('asks for a later version only for what needs it', () => {
+  it('uses a later file version only if a key requires it', () => {
     const check = { Test: ['CMD', 'true'], StartInterval: 1_000_000_000 }
     expect(textOf(live({ services: [service('shop_web', { Healthcheck: check })] }))).toMatch(
       /^version: "3.12"\n/,
@@ -261,7 +261,7 @@ configs:
     expect(textOf(live({ services: [service('shop_web', {}, limits)] }))).toMatch(/^version: "3.9"\n/)
   })
 
-  it('leaves the password of each volume to a variable of its own, whatever its driver, and says so', () => {
+  it('replaces each volume’s password with its own variable, for any driver', () => {
     const volume = (name: string, Name: string, Options: Readonly<Record<string, string>>) => ({
       Type: 'volume',
       Source: `shop_${name}`,
@@ -279,12 +279,12 @@ configs:
     expect(textOf(shop)).toContain('password: ${SHARE_PASSWORD_SSH}\n')
     expect(JSON.stringify(exportStack(shop))).not.toContain('hunter')
     expect(exportStack(shop).notes).toContain(
-      'The password in the options of shop_ssh is not written: give it as the variable SHARE_PASSWORD_SSH.',
+      'The password in the options of shop_ssh is not exported. Set it in the variable SHARE_PASSWORD_SSH.',
     )
   })
 
-  it('says what a stack file has no words for', () => {
-    const odd = service('shop_web', {
+  it('lists settings that a stack file cannot express', () => {
+    const unsupported = service('shop_web', {
       Privileges: { NoNewPrivileges: true, Seccomp: { Mode: 'unconfined' } },
       OomScoreAdj: 5,
       Mounts: [{ Type: 'bind', Source: '/a', Target: '/b', BindOptions: { NonRecursive: true } }],
@@ -295,16 +295,18 @@ configs:
       {},
       { Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 9 } } },
     )
-    expect(exportStack(live({ services: [odd, job], pools: { ranges: [], size: 24 } })).notes).toEqual([
-      'The job shop_job runs 2 of its 9 tasks at a time; from a file all of them run at once.',
-      'shop_web has a seccomp profile, no-new-privileges, an OOM score, which a stack file cannot say.',
-      'The mount on /b of shop_web has NonRecursive, which a stack file cannot say.',
+    expect(
+      exportStack(live({ services: [unsupported, job], pools: { ranges: [], size: 24 } })).notes,
+    ).toEqual([
+      'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, it runs all of them at once.',
+      'shop_web has a seccomp profile, no-new-privileges, an OOM score, which a stack file cannot express.',
+      'The mount on /b of shop_web has NonRecursive, which a stack file cannot express.',
     ])
   })
 })
 
-describe('a service of no stack', () => {
-  const lone = liveService.parse({
+describe('a standalone service', () => {
+  const standalone = liveService.parse({
     ID: 'id',
     Spec: {
       Name: 'lone',
@@ -318,8 +320,8 @@ describe('a service of no stack', () => {
     },
   })
 
-  it('names what it uses as made by others', () => {
-    const { source, notes } = exportStack(live({ stack: null, services: [lone] }))
+  it('declares its networks and volumes as external', () => {
+    const { source, notes } = exportStack(live({ stack: null, services: [standalone] }))
     expect(source.files[0]?.text).toBe(`version: "3.8"
 
 services:
@@ -338,24 +340,29 @@ volumes:
   cache:
     external: true
 `)
-    expect(notes).toEqual([`lone runs redis:7@${digest}; the file names redis:7 and leaves the digest open.`])
+    expect(notes).toEqual([`lone runs redis:7@${digest}. The file uses redis:7 without the digest.`])
   })
 })
 
-describe('amounts', () => {
-  it('are written so that they read back to the same number', () => {
-    expect([1024 ** 3, 1536 * 1024 ** 2, 1000, 2048].map(writtenBytes)).toEqual([
+describe('sizes and CPU values', () => {
+  it('are formatted without losing precision', () => {
+    expect([1024 ** 3, 1536 * 1024 ** 2, 1000, 2048].map(formatComposeBytes)).toEqual([
       '1G',
       '1536M',
       '1000b',
       '2K',
     ])
-    expect([500_000_000, 2e9, 1, 1_250_000_000].map(writtenCpus)).toEqual(['0.5', '2', '0.000000001', '1.25'])
+    expect([500_000_000, 2e9, 1, 1_250_000_000].map(formatNanoCpus)).toEqual([
+      '0.5',
+      '2',
+      '0.000000001',
+      '1.25',
+    ])
   })
 })
 
 describe('a subnet', () => {
-  it('may come from a pool of the swarm where it lies in one and is of its size', () => {
+  it('counts as auto-assigned if it is in a swarm address pool and has the pool’s subnet size', () => {
     expect(isFromPool('10.0.3.0/24', pools)).toBe(true)
     expect(isFromPool('10.0.0.0/16', pools)).toBe(false)
     expect(isFromPool('192.168.1.0/24', pools)).toBe(false)

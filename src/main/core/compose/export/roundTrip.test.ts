@@ -1,38 +1,40 @@
-// What the corpus made, taken for live, comes out as a stack file that makes the same again.
+// Treats the recorded corpus requests as deployed objects and checks that their export deploys identically.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus/goldens.ts'
 import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'
-import { settled } from '../../../../testing/compose/corpus/recording.ts'
-import type { Recorded } from '../../../../testing/compose/corpus/recordingEngine.ts'
-import { asKept, meaningful } from '../../../../testing/compose/asKept.ts'
+import { sortUnstableLists } from '../../../../testing/compose/corpus/recording.ts'
+import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
+import { normalizeSpec, omitEmptyValues } from '../../../../testing/compose/normalizeSpec.ts'
 import { exportStack } from './exportStack.ts'
 import { liveFromRequests } from '../../../../testing/compose/liveFixture.ts'
 
 describe.each(folders)('the corpus %s', (folder) => {
-  it.each(corpusFiles(folder))('%s: the file of what is live wants what is live', (name) => {
+  it.each(corpusFiles(folder))('%s: the exported file produces the same requests', (name) => {
     const { requests } = golden(folder, name)['1.51'] ?? { requests: [] }
     const { source } = exportStack(liveFromRequests(requests, 's'))
     const again = outcomeOf(source, '1.51')
     expect(again.refused).toBeNull()
-    expect(kept(again.requests)).toEqual(kept(requests))
+    expect(normalize(again.requests)).toEqual(normalize(requests))
   })
 })
 
-/** By name, as a swarm keeps them; secrets' values cannot come back, so their making is left out. */
-const kept = (requests: readonly Recorded[]): unknown =>
+/** Keys the stored specs by name. Skips secret creation, because secret values cannot be exported. */
+const normalize = (requests: readonly RecordedRequest[]): unknown =>
   Object.fromEntries(
     requests
       .filter(({ path }) => path !== '/secrets/create')
       .map(({ path, body }) => [
         `${path} ${nameOf(body)}`,
-        path === '/services/create' ? settled(asKept(body)) : withoutDefaultDriver(meaningful(body)),
+        path === '/services/create'
+          ? sortUnstableLists(normalizeSpec(body))
+          : withoutDefaultDriver(omitEmptyValues(body)),
       ]),
   )
 
 const nameOf = (body: unknown): string =>
   typeof body === 'object' && body !== null && 'Name' in body ? String(body.Name) : ''
 
-/** An IPAM that says `default` says nothing. */
+/** The `default` IPAM driver is equivalent to no driver. */
 function withoutDefaultDriver(body: unknown): unknown {
   const text = JSON.stringify(body).replace('"Driver":"default",', '').replace('"IPAM":{"Config":[{}]},', '')
   return JSON.parse(text)

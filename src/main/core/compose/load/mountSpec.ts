@@ -1,17 +1,17 @@
-// Mounts in the short form: `data:/var/lib`, `./conf:/etc/conf:ro`, `C:\data:D:\data`.
+// Parses the short mount syntax: `data:/var/lib`, `./conf:/etc/conf:ro`, `C:\data:D:\data`.
 import type { ComposeMount } from '../composeFile.ts'
 
 const propagations = ['rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave']
 
-/** A clause of what is wrong, or the mount. */
+/** On failure, `fault` is a clause for use in an error message. */
 export function parseMount(spec: string): ComposeMount | { readonly fault: string } {
   if (spec === '') return { fault: 'it is empty' }
   if (new TextEncoder().encode(spec).length <= 2) return { type: 'volume', target: spec }
-  const parts = partsOf(spec)
-  if (parts.some((part) => part === '')) return { fault: 'there is nothing between two colons' }
-  if (parts.length > 3) return { fault: 'it has too many colons' }
-  if (parts.length === 1) return { type: 'volume', target: parts[0] ?? '' }
-  const [source = '', target = '', options = ''] = parts
+  const segments = splitSpec(spec)
+  if (segments.some((segment) => segment === '')) return { fault: 'there is nothing between two colons' }
+  if (segments.length > 3) return { fault: 'it has too many colons' }
+  if (segments.length === 1) return { type: 'volume', target: segments[0] ?? '' }
+  const [source = '', target = '', options = ''] = segments
   const mount = { type: isPath(source) ? 'bind' : 'volume', source, target }
   return { ...mount, ...optionsOf(options) }
 }
@@ -27,26 +27,26 @@ function optionsOf(text: string): Pick<ComposeMount, 'read_only' | 'volume' | 'b
   return found
 }
 
-/** At colons, but not at that of a drive. */
-function partsOf(spec: string): readonly string[] {
-  const parts: string[] = []
-  let part = ''
-  for (const sign of spec) {
-    if (sign === ':' && !isLetter(part)) {
-      parts.push(part)
-      part = ''
-    } else part += sign
+/** Splits on colons, except after a Windows drive letter. */
+function splitSpec(spec: string): readonly string[] {
+  const segments: string[] = []
+  let segment = ''
+  for (const character of spec) {
+    if (character === ':' && !isLetter(segment)) {
+      segments.push(segment)
+      segment = ''
+    } else segment += character
   }
-  return [...parts, part]
+  return [...segments, segment]
 }
 
 const isLetter = (text: string): boolean => /^\p{L}$/u.test(text)
 
-/** Whether a source is a folder or file of the node rather than a volume's name. */
+/** Whether the source is a path on the node rather than a volume name. */
 const isPath = (source: string): boolean =>
   /^[./~]/.test(source) || (source.length > 1 && (source.startsWith('\\\\') || /^\p{L}:/u.test(source)))
 
-/** Of a share of Windows, only what lies in it is absolute for the CLI; a pipe is not at all. */
+/** The CLI treats a UNC path as absolute only if it points inside a share. Named pipes are never absolute. */
 export const isAbsolute = (path: string): boolean =>
   path.startsWith('/') ||
   /^[a-zA-Z]:[\\/]/.test(path) ||

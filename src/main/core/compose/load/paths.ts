@@ -1,15 +1,15 @@
-// Paths of files beside a stack file, with / between the parts.
+// Helpers for the paths of a stack's files, which always use forward slashes.
 
-/** `a/./b/../c` → `a/c`; `.` where nothing is left. Goes above where it began with `..`. */
+/** `a/./b/../c` → `a/c`. An empty result becomes `.`. A relative path keeps its leading `..` segments. */
 export function cleanPath(path: string): string {
   const rooted = path.startsWith('/')
-  const parts: string[] = []
-  for (const part of path.split('/')) {
-    if (part === '' || part === '.') continue
-    if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
-    else if (part !== '..' || !rooted) parts.push(part)
+  const segments: string[] = []
+  for (const segment of path.split('/')) {
+    if (segment === '' || segment === '.') continue
+    if (segment === '..' && segments.length > 0 && segments.at(-1) !== '..') segments.pop()
+    else if (segment !== '..' || !rooted) segments.push(segment)
   }
-  const joined = parts.join('/')
+  const joined = segments.join('/')
   return rooted ? `/${joined}` : joined === '' ? '.' : joined
 }
 
@@ -19,6 +19,5 @@ export const folderOf = (path: string): string => {
   return slash === -1 ? '.' : slash === 0 ? '/' : clean.slice(0, slash)
 }
 
-/** `path` as seen from `folder`. */
-export const inFolder = (folder: string, path: string): string =>
+export const resolveInFolder = (folder: string, path: string): string =>
   cleanPath(path.startsWith('/') ? path : `${folder}/${path}`)

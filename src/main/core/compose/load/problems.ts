@@ -1,11 +1,11 @@
-// Where what there is to say about files is gathered.
-import type { ComposePlace, ComposeProblem } from '../../../../shared/model/stack.ts'
+// Collects errors, warnings and notes about stack files.
+import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { placeOf, type Span } from './tree.ts'
 
 export type Path = readonly (string | number)[]
 
-/** `services.web.ports[0]` */
-export function pathInWords(path: Path): string {
+/** For example `services.web.ports[0]`. */
+export function formatKeyPath(path: Path): string {
   let text = ''
   for (const part of path) {
     if (typeof part === 'number') text += `[${part}]`
@@ -14,22 +14,22 @@ export function pathInWords(path: Path): string {
   return text
 }
 
-/** More than these are not told: whoever has so many has one cause. */
-const most = 500
+/** This many problems almost always have a single cause, so the rest are dropped. */
+const MAX_PROBLEMS = 500
 
 export class Problems {
   readonly #all: ComposeProblem[] = []
-  readonly #said = new Set<string>()
+  readonly #seen = new Set<string>()
 
-  error(code: string, path: Path, where: Span | ComposePlace | null, message: string, hint = ''): void {
+  error(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('error', code, path, where, message, hint)
   }
 
-  warning(code: string, path: Path, where: Span | ComposePlace | null, message: string, hint = ''): void {
+  warning(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('warning', code, path, where, message, hint)
   }
 
-  note(code: string, path: Path, where: Span | ComposePlace | null, message: string, hint = ''): void {
+  note(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('note', code, path, where, message, hint)
   }
 
@@ -45,16 +45,16 @@ export class Problems {
     severity: ComposeProblem['severity'],
     code: string,
     path: Path,
-    where: Span | ComposePlace | null,
+    where: Span | ComposeLocation | null,
     message: string,
     hint: string,
   ): void {
-    if (this.#all.length >= most) return
+    if (this.#all.length >= MAX_PROBLEMS) return
     const place = where === null ? null : 'source' in where ? placeOf(where) : where
-    // What an anchor holds is looked at once for each use of it, and told once
-    const once = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
-    if (this.#said.has(once)) return
-    this.#said.add(once)
-    this.#all.push({ severity, code: `compose.${code}`, message, hint, path: pathInWords(path), place })
+    // An anchor's content is validated once per alias, but each problem is reported only once.
+    const dedupeKey = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
+    if (this.#seen.has(dedupeKey)) return
+    this.#seen.add(dedupeKey)
+    this.#all.push({ severity, code: `compose.${code}`, message, hint, path: formatKeyPath(path), place })
   }
 }

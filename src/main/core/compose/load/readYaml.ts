@@ -1,41 +1,41 @@
-// From a file's text to its tree: YAML as the CLI reads it, every fault at its place.
+// Parses YAML into a tree as the Docker CLI does, and reports each error with its position.
 import { type Document, isNode, visit, type Node, Scalar } from 'yaml'
 import type { Problems } from './problems.ts'
 import type { MapTree, SourceText } from './tree.ts'
 import { TreeReader } from './treeReader.ts'
-import { type YamlDocument, yamlDocument } from './yamlDocument.ts'
-import { yamlSentence } from './yamlSentences.ts'
+import { type YamlDocument, parseYamlDocument } from './yamlDocument.ts'
+import { describeYamlError } from './yamlErrors.ts'
 
-/** Brackets or dashes inside one another; more would only exhaust memory. */
-const deepest = 200
+/** Deeper nesting would only exhaust memory. */
+const MAX_NESTING_DEPTH = 200
 
 /**
- * What no YAML has. From 128 on it is mostly what remains of a dash or an umlaut that was encoded twice; a file of variables
- * may have all of these.
+ * Characters that YAML forbids, although env files allow them. Codes from 128 up are usually left over from a
+ * double-encoded dash or umlaut.
  */
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
 const forbidden = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
 
-/** Null, and said why, where it is no YAML or no mapping. */
+/** Reports a problem and returns null if the text is not a valid YAML mapping. */
 export function readYaml(source: SourceText, problems: Problems): MapTree | null {
-  const deep = tooDeep(source.text)
-  if (deep !== -1) {
-    const [message, hint] = yamlSentence('RESOURCE_EXHAUSTION', '')
-    problems.error('yaml', [], source.place(deep, deep + 1), message, hint)
+  const tooDeepIndex = findExcessiveNesting(source.text)
+  if (tooDeepIndex !== -1) {
+    const [message, hint] = describeYamlError('RESOURCE_EXHAUSTION', '')
+    problems.error('yaml', [], source.place(tooDeepIndex, tooDeepIndex + 1), message, hint)
     return null
   }
-  const odd = source.text.search(forbidden)
-  if (odd !== -1) {
+  const controlIndex = source.text.search(forbidden)
+  if (controlIndex !== -1) {
     problems.error(
       'notText',
       [],
-      source.place(odd, odd + 1),
-      `There is a control character here (code ${source.text.charCodeAt(odd)}).`,
+      source.place(controlIndex, controlIndex + 1),
+      `There is a control character here (code ${source.text.charCodeAt(controlIndex)}).`,
       'Remove it, or save the file as UTF-8.',
     )
     return null
   }
-  const document = parsed(source, problems)
+  const document = parseOrReport(source, problems)
   if (document === null) return null
   const reader = new TreeReader(source, problems)
   const before = problems.errors
@@ -48,24 +48,24 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
       empty ? 'empty' : 'notMapping',
       [],
       source.place(0, 0),
-      empty ? 'The file is empty.' : 'The file is no mapping of keys to values.',
-      'Begin with services:, and a service below it.',
+      empty ? 'The file is empty.' : 'The file must be a mapping of keys to values.',
+      'Start the file with services: and define a service below it.',
     )
   }
   return null
 }
 
-function parsed(source: SourceText, problems: Problems): Document | null {
+function parseOrReport(source: SourceText, problems: Problems): Document | null {
   let read: YamlDocument
   try {
-    read = yamlDocument(source.text)
+    read = parseYamlDocument(source.text)
   } catch {
     problems.error(
       'yaml',
       [],
       source.place(0, 0),
       'Lists and mappings are nested too deeply in this file.',
-      'No stack file needs more than a few levels.',
+      'Reduce the nesting. Stack files need only a few levels.',
     )
     return null
   }
@@ -73,7 +73,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
   const bad = document.warnings.some(({ code }) => code === 'BAD_DIRECTIVE')
   for (const { code, message, pos } of document.warnings) {
     if (code !== 'BAD_DIRECTIVE') continue
-    const [sentence, hint] = yamlSentence(code, message)
+    const [sentence, hint] = describeYamlError(code, message)
     problems.error('yaml', [], source.place(...pos), sentence, hint)
   }
   if (bad) return null
@@ -84,25 +84,25 @@ function parsed(source: SourceText, problems: Problems): Document | null {
       'yaml',
       [],
       source.place(from, from + 5),
-      `The file says that it is YAML ${version}, and docker stack deploy reads 1.1 only.`,
+      `The file declares YAML ${version}, but docker stack deploy supports only 1.1.`,
       'Remove the line.',
     )
     return null
   }
   const [error] = document.errors
-  const foreign = error === undefined ? null : foreignMark(source.text, error.pos[0])
-  if (foreign !== null) {
-    const { at, message, hint } = foreign
+  const artifact = error === undefined ? null : findPasteArtifact(source.text, error.pos[0])
+  if (artifact !== null) {
+    const { at, message, hint } = artifact
     problems.error('yaml', [], source.place(at, at + 1), message, hint)
     return null
   }
-  // Where a bracket is not closed, or a tab indents, all that follows seems wrong, too
-  const open = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
+  // An unclosed bracket or a tab causes follow-up errors, so report only the cause.
+  const unclosed = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
   const tabs = document.errors.filter(({ code }) => code === 'TAB_AS_INDENT')
-  const causes = open !== undefined ? [open] : tabs.length > 0 ? tabs : document.errors
+  const causes = unclosed !== undefined ? [unclosed] : tabs.length > 0 ? tabs : document.errors
   for (const { code, message, pos } of causes) {
-    const [sentence, hint] = yamlSentence(code, message)
-    const [from, to] = opening(source.text, document, message, pos)
+    const [sentence, hint] = describeYamlError(code, message)
+    const [from, to] = findOpeningDelimiter(source.text, document, message, pos)
     problems.error('yaml', [], source.place(from, Math.max(from + 1, to)), sentence, hint)
   }
   if (nextAt !== null) {
@@ -110,25 +110,25 @@ function parsed(source: SourceText, problems: Problems): Document | null {
       'severalDocuments',
       [],
       source.place(nextAt, nextAt + 3),
-      'What follows this line is not read: only the first document of a file counts.',
-      'Put further documents into files of their own.',
+      'Everything after this line is ignored. Only the first YAML document in a file is used.',
+      'Move each additional document to its own file.',
     )
   }
   if (document.errors.length > 0) return null
-  const at = keyOverTwoLines(source.text, document)
+  const at = findMultilineKey(source.text, document)
   if (at === -1) return document
   problems.error(
     'yaml',
     [],
     source.place(at, at + 1),
-    'In brackets, a key and its colon must stand on one line.',
-    'Write them on one line, or add the comma that is missing between them.',
+    'Inside braces, a key and its colon must be on one line.',
+    'Put them on one line, or add the missing comma.',
   )
   return null
 }
 
-/** In { and }, where a comma is most likely missing; -1 where there is none. */
-function keyOverTwoLines(text: string, document: Document): number {
+/** A multiline key in a flow mapping usually means a missing comma. Returns its offset, or -1. */
+function findMultilineKey(text: string, document: Document): number {
   let found = -1
   visit(document, {
     Map: (_, { flow, items }) => {
@@ -143,8 +143,8 @@ function keyOverTwoLines(text: string, document: Document): number {
   return found
 }
 
-/** A quote or bracket that is not closed is shown where it opens, since the fault is found far below. */
-function opening(
+/** The parser notices an unclosed quote or bracket much later, so point to where it was opened. */
+function findOpeningDelimiter(
   text: string,
   document: Document,
   message: string,
@@ -153,32 +153,32 @@ function opening(
   const quote = /closing ['"]quote/.test(message)
   if (!quote && !/end with a [\]}]/.test(message)) return [from, to]
   let found = -1
-  const look = (node: Node): void => {
+  const consider = (node: Node): void => {
     const start = node.range?.[0] ?? Infinity
     const end = node.range?.[2] ?? 0
     if (start <= from && end >= from && start > found) found = start
   }
   visit(document, {
     Scalar: (_, node) => {
-      if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) look(node)
+      if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) consider(node)
     },
     Collection: (_, node) => {
-      // A pair alone in a list, as in [a: b], has no bracket of its own
-      if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) look(node)
+      // A single pair in a list, as in [a: b], has no opening bracket.
+      if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) consider(node)
     },
   })
   return found === -1 ? [from, to] : [found, found + 1]
 }
 
-/** Where brackets or dashes are nested too deeply; -1 where they are not. Roughly: a bracket in a quote counts too. */
-function tooDeep(text: string): number {
+/** Returns the offset where nesting exceeds the limit, or -1. Approximate, because quoted brackets count too. */
+function findExcessiveNesting(text: string): number {
   let depth = 0
   let dashes = 0
   for (let at = 0; at < text.length; at++) {
     switch (text.charCodeAt(at)) {
       case 0x5b: // [
       case 0x7b: // {
-        if (++depth > deepest) return at
+        if (++depth > MAX_NESTING_DEPTH) return at
         break
       case 0x5d: // ]
       case 0x7d: // }
@@ -186,7 +186,7 @@ function tooDeep(text: string): number {
         break
       case 0x2d: // -
       case 0x3f: // ?
-        if (++dashes > deepest && (text[at + 1] === ' ' || text[at + 1] === '\t')) return at
+        if (++dashes > MAX_NESTING_DEPTH && (text[at + 1] === ' ' || text[at + 1] === '\t')) return at
         break
       case 0x20: // space
       case 0x09:
@@ -198,21 +198,21 @@ function tooDeep(text: string): number {
   return -1
 }
 
-// What comes along when a file was copied from a page or a chat. The parser stumbles only later, and says something else.
+// Detects leftovers from pasting from a web page or chat, for which the parser gives misleading errors.
 
-interface Fault {
+interface PasteArtifact {
   readonly at: number
   readonly message: string
   readonly hint: string
 }
 
-/** @param until where the parser gave up. Null where nothing of the kind stands before */
-function foreignMark(text: string, until: number): Fault | null {
+/** @param until the offset of the first parser error */
+function findPasteArtifact(text: string, until: number): PasteArtifact | null {
   const fence = /^\s*(```|~~~)/.exec(text)
   if (fence !== null) {
     return {
       at: fence[0].length - 3,
-      message: `The file begins with ${fence[1]}, which belongs to the page that it was copied from.`,
+      message: `The file begins with ${fence[1]}, a Markdown code fence that was probably copied by mistake.`,
       hint: `Remove the lines that begin with ${fence[1]}.`,
     }
   }
@@ -222,7 +222,7 @@ function foreignMark(text: string, until: number): Fault | null {
     ? null
     : {
         at,
-        message: 'There is a no-break space here: it looks like a space, and YAML takes it for a letter.',
-        hint: 'Put a plain space in its place.',
+        message: 'There is a no-break space here. It looks like a space, but YAML does not treat it as one.',
+        hint: 'Replace it with a regular space.',
       }
 }

@@ -1,14 +1,14 @@
-// A YAML file as plain data that still knows where each part stands. Anchors and merge keys are resolved; the same part may
-// be reached by several ways, so a tree is never changed.
+// A YAML file as plain data with source positions. Anchors and merge keys are resolved, so nodes can be shared
+// and a tree must never be mutated.
 import { LineCounter } from 'yaml'
-import type { ComposePlace } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 
-/** One file's text, from which places are told. */
+/** Converts offsets in a file's text to lines and columns. */
 export class SourceText {
   readonly file: string
   readonly text: string
   readonly lines = new LineCounter()
-  /** Characters that were taken off before the text, such as a byte order mark; none is counted as a column. */
+  /** `text` must not include a byte order mark, which would count as a column. */
   constructor(file: string, text: string) {
     this.file = file
     this.text = text
@@ -19,7 +19,7 @@ export class SourceText {
     } while (at !== -1)
   }
 
-  place(from: number, to: number): ComposePlace {
+  place(from: number, to: number): ComposeLocation {
     const start = this.lines.linePos(Math.min(from, this.text.length))
     const end = this.lines.linePos(Math.max(from, Math.min(to, this.text.length)))
     return { file: this.file, line: start.line, column: start.col, endLine: end.line, endColumn: end.col }
@@ -32,20 +32,20 @@ export interface Span {
   readonly to: number
 }
 
-export const placeOf = ({ source, from, to }: Span): ComposePlace => source.place(from, to)
+export const placeOf = ({ source, from, to }: Span): ComposeLocation => source.place(from, to)
 
 export type Value = string | number | boolean | null
 
 export interface Leaf {
   readonly kind: 'leaf'
-  /** A number that is too large to be exact is a float, as it is for the CLI. */
+  /** As in the CLI, an integer that is too large becomes a float. */
   readonly value: Value
-  /** As the CLI writes it where a text is wanted: `0440` is `288`, `1.0` is `1`. */
+  /** The value as the CLI converts it to a string: `0440` is `288`, and `1.0` is `1`. */
   readonly shown: string
-  /** `time`: a date in no quotes, which is no text for the CLI. `unknown`: what is wrong with it has been said, so that it is not looked at any further. */
+  /** `time`: an unquoted date, which the CLI does not treat as a string. `unknown`: invalid and already reported. */
   readonly type: 'text' | 'whole' | 'float' | 'flag' | 'nothing' | 'time' | 'unknown'
-  /** Of `yes`, `off` and the like without quotes: text, which docker CLIs before 28 read as true or false. */
-  readonly onceFlag?: boolean
+  /** Set for unquoted `yes`, `off` and similar strings, which Docker CLIs before 28 read as booleans. */
+  readonly legacyBoolean?: boolean
   readonly span: Span
 }
 
@@ -70,9 +70,9 @@ export interface MapTree {
 export type Tree = Leaf | ListTree | MapTree
 
 export const at = (tree: Tree | undefined, ...path: readonly string[]): Tree | undefined => {
-  let here = tree
-  for (const part of path) here = here?.kind === 'map' ? here.entries.get(part)?.value : undefined
-  return here
+  let current = tree
+  for (const part of path) current = current?.kind === 'map' ? current.entries.get(part)?.value : undefined
+  return current
 }
 
 export const entriesOf = (tree: Tree | undefined): readonly Entry[] =>
@@ -80,7 +80,7 @@ export const entriesOf = (tree: Tree | undefined): readonly Entry[] =>
 
 export const itemsOf = (tree: Tree | undefined): readonly Tree[] => (tree?.kind === 'list' ? tree.items : [])
 
-export const isNothing = (tree: Tree | undefined): boolean =>
+export const isNullOrMissing = (tree: Tree | undefined): boolean =>
   tree === undefined || (tree.kind === 'leaf' && tree.type === 'nothing')
 
 export const textLeaf = (value: string, span: Span): Leaf => ({

@@ -1,12 +1,12 @@
-// Restarts of a service's tasks that nobody asked for, and the crash loops among them. Swarm keeps only the latest tasks of
-// each slot (task history limit, 5 by default), so those that were seen before are remembered here.
+// Tracks unexpected task exits and detects crash loops. Swarm keeps only the last few tasks of each slot (the
+// task history limit, 5 by default), so earlier exits are remembered here.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { failureInWords } from './failureInWords.ts'
-import { placeOf } from '../taskOrder.ts'
+import { describeTaskFailure } from './taskFailure.ts'
+import { getSlotKey } from '../taskOrder.ts'
 
-/** One task that ended without being told to. Times in milliseconds. */
+/** An unexpected task exit. Times are in milliseconds. */
 export interface Exit {
   readonly taskId: string
   /** As in `shop_web.2`. */
@@ -14,16 +14,16 @@ export interface Exit {
   readonly place: string
   readonly nodeId: string | null
   readonly createdAt: number
-  /** When its container began to run; null where nobody saw that. */
+  /** When the container started. Null if the task was never seen running. */
   readonly startedAt: number | null
   readonly at: number
   /** As in `Exits with code 137 (killed)`. */
   readonly why: string
-  /** Whether its container ran: one that cannot be started loops in no sense of the word. */
+  /** Whether the container ran. A container that cannot start is not crash looping. */
   readonly ran: boolean
-  /** With this one, those in its place since the service changed last. */
+  /** Exits in this slot since the last service update, including this one. */
   readonly count: Count
-  /** With this one, those that ran and ended without a longer pause between two of them; null where it did not run. */
+  /** The streak of closely spaced crashes up to and including this one. Null if the container never ran. */
   readonly series: (Count & { readonly since: number }) | null
 }
 interface Count {
@@ -33,73 +33,74 @@ interface Count {
 }
 
 export interface Exits {
-  /** Oldest first: the latest ones, which know the number of those before them. */
+  /** The most recent exits, oldest first. Their counts include older exits. */
   readonly list: readonly Exit[]
-  /** Places of which tasks were gone before anybody looked, with the time that the oldest one left was created. */
+  /** Slots whose history was pruned before it was read, with the creation time of the oldest remaining task. */
   readonly cut: ReadonlyMap<string, number>
-  /** Tasks that ended because the engine of their node stopped. */
+  /** Tasks that exited because Docker stopped on their node. */
   readonly byEngine: ReadonlySet<string>
-  /** Tasks whose end may look like that, while others on their node ran on. */
+  /** Tasks that exited during a node update while other tasks there kept running, so Docker did not stop. */
   readonly alone: ReadonlySet<string>
 }
 
 export const noExits: Exits = { list: [], cut: new Map(), byEngine: new Set(), alone: new Set() }
 
-/** So many are remembered of one service, and the latest of each place. */
-export const mostExits = 500
+/** Per service. The last exit of each slot is kept in addition. */
+export const MAX_EXITS = 500
 
-export interface ReadWith {
-  /** The tasks of the reading before; undefined for the first. */
+export interface ExitContext {
+  /** The tasks from the previous poll. Undefined on the first poll. */
   readonly before: readonly Task[] | undefined
-  /** The task history limit, -1 for all. */
+  /** The task history limit, or -1 for unlimited. */
   readonly history: number
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'updatedAt'>>
-  /** The present tasks of all services, to see what ran on; left out: what was seen before stands. */
+  /** The tasks of all services, to check which survived a node update. If omitted, earlier results are reused. */
   readonly present?: () => Iterable<Task>
 }
 
-/** What is known once these tasks are read too. */
-export function exitsWith(
+/** Adds the exits among `tasks` to the known exits. */
+export function updateExits(
   known: Exits,
   service: Pick<Service, 'mode' | 'restart' | 'update'>,
   tasks: readonly Task[],
-  { before, history, nodes, present }: ReadWith,
+  { before, history, nodes, present: currentTasks }: ExitContext,
 ): Exits {
   const seen = new Set([...known.list.map((exit) => exit.taskId), ...known.byEngine])
-  const fresh = tasks.filter((task) => isUnplannedEnd(service, task) && !seen.has(task.id)).map(exitOf)
+  const fresh = tasks.filter((task) => isUnexpectedExit(service, task) && !seen.has(task.id)).map(toExit)
   const seenBefore = new Set([...seen, ...(before ?? []).map((task) => task.id)])
   const cut = new Map(known.cut)
-  let isCut = false
-  for (const [place, own] of Map.groupBy(tasks, placeOf)) {
-    const isFull = history >= 0 && own.length >= Math.max(1, history)
-    if (!isFull || own.some((task) => seenBefore.has(task.id))) continue
-    cut.set(place, Math.min(...own.map((task) => Date.parse(task.createdAt))))
-    isCut = true
+  let isTruncated = false
+  for (const [place, group] of Map.groupBy(tasks, getSlotKey)) {
+    const isFull = history >= 0 && group.length >= Math.max(1, history)
+    if (!isFull || group.some((task) => seenBefore.has(task.id))) continue
+    cut.set(place, Math.min(...group.map((task) => Date.parse(task.createdAt))))
+    isTruncated = true
   }
-  // The node may be read after its tasks, so those that are known are judged again.
+  // A node may be polled after its tasks, so known exits are checked again.
   const all = [...known.list, ...fresh]
   const [alone, stopped] = [new Set<string>(), new Set<string>()]
-  for (const exit of all.filter((each) => endedAsNodeChanged(each, nodes))) {
-    const isAlone = present === undefined ? known.alone.has(exit.taskId) : othersRanOn(exit, present())
+  for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
+    const isAlone =
+      currentTasks === undefined ? known.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
     ;(isAlone ? alone : stopped).add(exit.taskId)
   }
   const isSame =
     stopped.size === 0 && alone.size === known.alone.size && [...alone].every((id) => known.alone.has(id))
-  if (fresh.length === 0 && isSame && !isCut) return known
+  if (fresh.length === 0 && isSame && !isTruncated) return known
   const list = all.filter((exit) => !stopped.has(exit.taskId)).sort((a, b) => a.at - b.at)
-  const byEngine = new Set([...known.byEngine, ...stopped].slice(-mostExits))
-  return { list: latestOf(counted(list, cut, changedAt(service))), cut, byEngine, alone }
+  const byEngine = new Set([...known.byEngine, ...stopped].slice(-MAX_EXITS))
+  return { list: pruneExits(withCounts(list, cut, changedAt(service))), cut, byEngine, alone }
 }
 
-/** Each with the number of those before it. The first one that is known of a place keeps the number that it has. */
-function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
+/** Numbers the exits within each slot. The oldest known exit of a slot keeps its existing count. */
+function withCounts(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
   const latest = new Map<string, Exit>()
   const latestSeries = new Map<string, NonNullable<Exit['series']> & { readonly at: number }>()
   return list.map((exit) => {
     const { place, at, createdAt, ran } = exit
     const last = latest.get(place)
     const before = last !== undefined && last.createdAt >= changed === createdAt >= changed ? last : null
-    const isCut = (cut.get(place) ?? -1) >= (createdAt >= changed ? changed : 0)
+    const isTruncated = (cut.get(place) ?? -1) >= (createdAt >= changed ? changed : 0)
     const isKnown = last === undefined && exit.count.restarts > 0
     const running = before === null ? undefined : latestSeries.get(place)
     const next: Exit = isKnown
@@ -108,14 +109,14 @@ function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exi
           ...exit,
           count: {
             restarts: (before?.count.restarts ?? 0) + 1,
-            atLeast: isCut || before?.count.atLeast === true,
+            atLeast: isTruncated || before?.count.atLeast === true,
           },
           series: !ran
             ? null
-            : running !== undefined && at - running.at <= loopWindow
+            : running !== undefined && at - running.at <= LOOP_WINDOW_MS
               ? { since: running.since, restarts: running.restarts + 1, atLeast: running.atLeast }
-              : // With an earlier exit known that is no part of it, its beginning is known too.
-                { since: at, restarts: 1, atLeast: isCut && last === undefined },
+              : // If an earlier exit is known, the streak cannot have started before this one.
+                { since: at, restarts: 1, atLeast: isTruncated && last === undefined },
         }
     latest.set(place, next)
     if (next.series !== null) latestSeries.set(place, { ...next.series, at })
@@ -123,65 +124,65 @@ function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exi
   })
 }
 
-function latestOf(list: readonly Exit[]): readonly Exit[] {
-  if (list.length <= mostExits) return list
+function pruneExits(list: readonly Exit[]): readonly Exit[] {
+  if (list.length <= MAX_EXITS) return list
   const latest = new Map(list.map((exit) => [exit.place, exit]))
-  return list.filter((exit, index) => index >= list.length - mostExits || latest.get(exit.place) === exit)
+  return list.filter((exit, index) => index >= list.length - MAX_EXITS || latest.get(exit.place) === exit)
 }
 
-/** The clocks of two machines may differ by so much; milliseconds. */
-const clocksApart = 5_000
+/** Tolerance for clock differences between two nodes. */
+const MAX_CLOCK_SKEW_MS = 5_000
 
 /**
- * An engine that comes back reports at once how its old tasks ended; the manager notes its return at that moment. It notes
- * other changes of a node in the same way, such as a new label, and a quick restart may leave its state as it was.
+ * After a restart, Docker immediately reports its old tasks as exited, and the manager updates the node record.
+ * Other changes, such as a new label, also update it, and a quick restart may not change the node's state.
  */
-function endedAsNodeChanged({ nodeId, createdAt, at }: Exit, nodes: ReadWith['nodes']): boolean {
-  const back = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
-  return createdAt < back && Math.abs(at - back) < clocksApart
+function coincidesWithNodeUpdate({ nodeId, createdAt, at }: Exit, nodes: ExitContext['nodes']): boolean {
+  const nodeUpdatedAt = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
+  return createdAt < nodeUpdatedAt && Math.abs(at - nodeUpdatedAt) < MAX_CLOCK_SKEW_MS
 }
 
-/** No container outlives its engine. */
-function othersRanOn({ nodeId, at }: Exit, present: Iterable<Task>): boolean {
-  for (const task of present)
-    if (task.nodeId === nodeId && task.phase === 'running' && Date.parse(task.since) < at - clocksApart)
+/** A Docker restart stops all tasks on the node, so a surviving task rules out a restart. */
+function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>): boolean {
+  for (const task of currentTasks)
+    if (task.nodeId === nodeId && task.phase === 'running' && Date.parse(task.since) < at - MAX_CLOCK_SKEW_MS)
       return true
   return false
 }
 
-/** A task that failed, or that ended well although the service is to run for good. */
-function isUnplannedEnd(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
+/** A task that failed, or that completed although the service should keep running. */
+function isUnexpectedExit(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
   return phase === 'failed' || (phase === 'complete' && service.restart === 'any' && !isJob(service))
 }
 
-export const exitOf = (task: Task): Exit => ({
+export const toExit = (task: Task): Exit => ({
   taskId: task.id,
   name: task.name,
-  place: placeOf(task),
+  place: getSlotKey(task),
   nodeId: task.nodeId,
   createdAt: Date.parse(task.createdAt),
   startedAt: task.startedAt === null ? null : Date.parse(task.startedAt),
   at: Date.parse(task.since),
-  why: failureInWords(task, { node: null, ports: [] }),
+  why: describeTaskFailure(task, { node: null, ports: [] }),
   ran: task.state !== 'rejected' && !neverStarted(task),
   count: { restarts: 0, atLeast: false },
   series: null,
 })
 
-/** The engine gives a container that it could not start an exit code, too: 128, or 126 and 127 for its command. */
+/** The exit code is no indicator: Docker sets 128 if a container cannot start, or 126 or 127 for a bad command. */
 export const neverStarted = ({ error }: Pick<Task, 'error'>): boolean =>
   error !== null && /starting container failed|failed to create (?:shim )?task/i.test(error)
 
-/** Each task with the number of unplanned ends in its place before it, and when it began to run. */
+/** Adds to each task its start time and the number of earlier unexpected exits in its slot. */
 export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): readonly Task[] {
   if (exits.list.length === 0) return tasks
   const byPlace = Map.groupBy(exits.list, (exit) => exit.place)
   return tasks.map((task) => {
-    const own = byPlace.get(placeOf(task)) ?? []
+    const group = byPlace.get(getSlotKey(task)) ?? []
     const created = Date.parse(task.createdAt)
-    const before = own.findLast((exit) => exit.taskId !== task.id && exit.createdAt <= created)
+    const before = group.findLast((exit) => exit.taskId !== task.id && exit.createdAt <= created)
     const restarts = before?.count.restarts ?? 0
-    const seen = own.find((exit) => exit.taskId === task.id)?.startedAt ?? null
+    const seen = group.find((exit) => exit.taskId === task.id)?.startedAt ?? null
     const startedAt = task.startedAt ?? (seen === null ? null : new Date(seen).toISOString())
     return restarts === task.restarts && startedAt === task.startedAt
       ? task
@@ -189,50 +190,50 @@ export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): re
   })
 }
 
-/** An update begins the count anew, and what the version that was rolled back did is over with it. Milliseconds. */
+/** When the restart count was last reset, in milliseconds. An update or a completed rollback resets it. */
 function changedAt({ update }: Pick<Service, 'update'>): number {
   const since = update.state === 'rollback_completed' ? update.completedAt : update.startedAt
   return since === null ? 0 : Date.parse(since)
 }
 
-/** Of the version that runs now: the latest exit of each place, and those before it. A job may try again, so it has none. */
-export function presentExits(
+/** The exits of the current version, grouped by slot, newest first. Empty for jobs, which may retry. */
+export function getCurrentExits(
   { list }: Exits,
   service: Pick<Service, 'mode' | 'update'>,
 ): (readonly [Exit, ...Exit[]])[] {
   if (isJob(service)) return []
   const changed = changedAt(service)
-  const own = Map.groupBy(
+  const group = Map.groupBy(
     list.filter((exit) => exit.createdAt >= changed),
     (exit) => exit.place,
   )
-  return [...own.values()].flatMap((exits) => {
+  return [...group.values()].flatMap((exits) => {
     const [last, ...before] = exits.toReversed()
     return last === undefined ? [] : [[last, ...before] as const]
   })
 }
 
-/** How often its tasks ended unasked since it changed last. */
-export const restartsOf = (places: ReturnType<typeof presentExits>): Count => ({
-  restarts: places.reduce((sum, [{ count }]) => sum + count.restarts, 0),
-  atLeast: places.some(([{ count }]) => count.atLeast),
+/** The number of unexpected exits since the last service update. */
+export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count => ({
+  restarts: slots.reduce((sum, [{ count }]) => sum + count.restarts, 0),
+  atLeast: slots.some(([{ count }]) => count.atLeast),
 })
 
-const minute = 60_000
-/** A third exit within so long begins a loop, and so long without one ends it. */
-const loopWindow = 10 * minute
-const loopExits = 3
-/** What ends a few times while the services it needs are starting is no loop yet. */
-const settling = 20_000
+const MINUTE_MS = 60_000
+/** Three exits within this window start a crash loop. A full window without an exit ends it. */
+const LOOP_WINDOW_MS = 10 * MINUTE_MS
+const MIN_LOOP_EXITS = 3
+/** A few exits while a service's dependencies are starting are not a crash loop yet. */
+const LOOP_GRACE_MS = 20_000
 
-/** @param places as `presentExits` gives them @param now milliseconds */
-export function crashLoopOf(places: ReturnType<typeof presentExits>, now: number): CrashLoop | null {
-  const loops = places.flatMap((exits) => {
+/** @param slots the result of `getCurrentExits` @param now milliseconds */
+export function detectCrashLoop(slots: ReturnType<typeof getCurrentExits>, now: number): CrashLoop | null {
+  const loops = slots.flatMap((exits) => {
     const ran = exits.filter((exit) => exit.series !== null)
     const series = ran[0]?.series ?? null
     if (series === null) return []
-    const own = ran.filter((exit) => exit.series?.since === series.since)
-    return isLoop(own, series.since, now) ? [series] : []
+    const group = ran.filter((exit) => exit.series?.since === series.since)
+    return isLoop(group, series.since, now) ? [series] : []
   })
   if (loops.length === 0) return null
   return {
@@ -243,15 +244,15 @@ export function crashLoopOf(places: ReturnType<typeof presentExits>, now: number
   }
 }
 
-/** @param exits newest first @param since when the first one ended */
+/** @param exits newest first @param since the time of the first exit */
 function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const last = exits[0]
-  if (last === undefined || now - since < settling) return false
+  if (last === undefined || now - since < LOOP_GRACE_MS) return false
   const isDense = exits.some(
-    (exit, index) => exit.at - (exits[index + loopExits - 1]?.at ?? -Infinity) <= loopWindow,
+    (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
-  // One that used to end within seconds and now runs for minutes has recovered.
+  // A service that was crashing within seconds has recovered once it runs for a minute or more.
   const longest = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
-  const quiet = Math.min(loopWindow, Math.max(minute, 4 * longest))
+  const quiet = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longest))
   return isDense && now - last.at < quiet
 }

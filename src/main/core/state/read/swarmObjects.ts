@@ -1,25 +1,28 @@
-// Reading secrets and configs, with the services that use them.
+// Reads secrets and configs, with the services that use them.
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/readRequests.ts'
 import { isIdPrefix } from './nodes.ts'
-import { fromServices } from './rawServices.ts'
-import { listOf } from '../../docker/fields.ts'
+import { collectFromServices } from './rawServices.ts'
+import { parseList } from '../../docker/fieldSchemas.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
-/** By an object's id, who uses it and who would after a rollback. GET /services. */
+/** Returns a lookup by object id: the services that use the object now, and those that would after a rollback. */
 async function readUses(
   engine: Engine,
   kind: ObjectKind,
   signal: AbortSignal,
 ): Promise<(id: string) => Pick<SwarmObject, 'users' | 'rollbacks'>> {
-  const uses = Map.groupBy(await fromServices(engine, (raw) => objectUses(kind, raw), signal), ({ id }) => id)
+  const uses = Map.groupBy(
+    await collectFromServices(engine, (raw) => objectUses(kind, raw), signal),
+    ({ id }) => id,
+  )
   return (id) => {
     const all = uses.get(id) ?? []
     const users = all
-      .flatMap(({ user, isPast }) => (isPast ? [] : user))
+      .flatMap(({ user, isPreviousSpec }) => (isPreviousSpec ? [] : user))
       .sort((a, b) => byName(a.service, b.service))
     const using = new Set(users.map(({ service }) => service))
     const once = new Set(all.map(({ user }) => user.service))
@@ -27,7 +30,7 @@ async function readUses(
   }
 }
 
-/** All of one kind by name. GET /secrets or /configs, GET /services. */
+/** Sorted by name. GET /secrets or /configs, GET /services. */
 export async function listObjects(
   engine: Engine,
   kind: ObjectKind,
@@ -35,16 +38,16 @@ export async function listObjects(
 ): Promise<SwarmObject[]> {
   const about = `the ${kind}s`
   const [raw, usesOf] = await Promise.all([
-    askJson(engine, { path: `/${kind}s`, about }, signal),
+    requestJson(engine, { path: `/${kind}s`, about }, signal),
     readUses(engine, kind, signal),
   ])
-  return listOf(raw, about)
+  return parseList(raw, about)
     .map((each) => normalizeObject(kind, each))
     .map((each) => ({ ...each, ...usesOf(each.id) }))
     .sort((a, b) => byName(a.name, b.name))
 }
 
-/** One by id or name. Errors: `engine.notFound`. */
+/** `reference` is an id or a name. Errors: `engine.notFound`. */
 export async function getObject(
   engine: Engine,
   kind: ObjectKind,
@@ -56,7 +59,7 @@ export async function getObject(
   return { ...object, ...(await readUses(engine, kind, signal))(object.id) }
 }
 
-/** The engine's own object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */
+/** The raw Docker object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */
 export async function inspectObject(
   engine: Engine,
   kind: ObjectKind,
@@ -64,14 +67,14 @@ export async function inspectObject(
   signal: AbortSignal,
 ): Promise<unknown> {
   const about = `${kind} ${reference}`
-  const raw = await askJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
+  const raw = await requestJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
   const { id, name } = normalizeObject(kind, raw)
-  // The engine takes any beginning of an id; a mistyped name must not become another one.
+  // Docker accepts any id prefix, so a mistyped name could otherwise match another object.
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
   throw new AppError('engine.notFound', `There is no ${about}.`)
 }
 
-/** What a config holds, base64. Errors: `engine.notFound`. */
+/** Errors: `engine.notFound`. */
 export async function readConfig(
   engine: Engine,
   reference: string,

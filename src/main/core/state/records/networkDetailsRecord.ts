@@ -1,7 +1,7 @@
-// What GET /networks/{id}?verbose=true says beyond the list, on the manager and on each node.
+// Parses the extra fields of GET /networks/{id}?verbose=true, from the manager or from any node.
 import { z } from 'zod'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
-import { flag, labelMap, list, parseRecord, text } from '../../docker/fields.ts'
+import { flag, labelMap, list, parseRecord, text } from '../../docker/fieldSchemas.ts'
 
 const detailsRecord = z.object({
   Id: z.string().min(1),
@@ -17,11 +17,11 @@ const detailsRecord = z.object({
   Containers: z.record(z.string(), z.object({ Name: text, IPv4Address: text, IPv6Address: text })).nullish(),
 })
 
-export type NetworkFacts = Pick<NetworkDetails, 'ipam' | 'options' | 'ipv6' | 'peers'> & {
+export type InspectedNetwork = Pick<NetworkDetails, 'ipam' | 'options' | 'ipv6' | 'peers'> & {
   readonly attached: ReadonlyArray<{ readonly id: string; readonly name: string; readonly address: string }>
 }
 
-export function networkFacts(raw: unknown): NetworkFacts {
+export function parseNetworkDetails(raw: unknown): InspectedNetwork {
   const { IPAM, Options, EnableIPv6, Peers, Containers } = parseRecord(detailsRecord, raw, 'a network')
   return {
     ipam: {
@@ -48,8 +48,8 @@ const settingsRecord = z.object({
   IPAM: z.object({ Driver: text, Config: list(z.object({ AuxiliaryAddresses: labelMap })) }).nullish(),
 })
 
-/** Whether it has settings that `network.create` does not know: those of another network, reserved addresses, an IPAM plugin. */
-export function hasOtherSettings(raw: unknown): boolean {
+/** `network.create` does not support `--config-from`, auxiliary addresses or IPAM plugins. */
+export function hasUnsupportedSettings(raw: unknown): boolean {
   const { ConfigFrom, IPAM } = parseRecord(settingsRecord, raw, 'a network')
   const reserved = (IPAM?.Config ?? []).some((pool) => Object.keys(pool.AuxiliaryAddresses).length > 0)
   return Boolean(ConfigFrom?.Network) || reserved || !['', 'default'].includes(IPAM?.Driver ?? '')
@@ -61,13 +61,13 @@ const attachedRecord = z.object({
   Spec: z.object({
     Name: text,
     TaskTemplate: z.object({ Networks: attachment }).nullish(),
-    /** Where engines before 1.25 kept them. */
+    /** The location before API 1.25. */
     Networks: attachment,
   }),
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),
 })
 
-/** The service, if it is on the network, which it names by id or by name; the ingress has those that publish through it. */
+/** Returns the service if it is attached by id or name. Ingress includes services that publish through it. */
 export function attachedService(
   network: { readonly id: string; readonly name: string },
   raw: unknown,

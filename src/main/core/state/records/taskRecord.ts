@@ -1,10 +1,10 @@
-// A task as GET /tasks answers it, and how it becomes a Task. Its name needs its service and node, which it only refers to.
+// Parses a task from GET /tasks. The response has only service and node ids, so the caller supplies the names.
 import { z } from 'zod'
 import type { ServiceMode } from '../../../../shared/model/service.ts'
 import { taskState, type Task } from '../../../../shared/model/task.ts'
-import { withoutMountPasswords } from '../health/mountInWords.ts'
+import { withoutMountPasswords } from '../health/mountFailure.ts'
 import { taskPhaseOf } from '../taskPhase.ts'
-import { oneOf, parseRecord, text, version } from '../../docker/fields.ts'
+import { oneOf, parseRecord, text, version } from '../../docker/fieldSchemas.ts'
 
 const state = oneOf(taskState.options, 'new')
 
@@ -34,52 +34,55 @@ const taskRecord = z.object({
     .nullish(),
 })
 
-/** What a task's name is made of. */
 export interface TaskNames {
   readonly service: (id: string) => { readonly name: string; readonly mode: ServiceMode } | undefined
   readonly nodeName: (id: string) => string | undefined
-  /** Where left out, no node is taken for down. */
+  /** If omitted, all nodes are assumed to be up. */
   readonly isNodeDown?: (id: string) => boolean
-  /** One copy of a text that many tasks have, such as their image: a hundred thousand of them may be kept. */
+  /** Interns strings that many tasks repeat, such as the image, because 100,000 tasks may be in memory. */
   readonly shared?: (text: string) => string
 }
 
-/** One task of GET /tasks; null for one that belongs to no service. @throws AppError `engine.failed` where it is no task */
+/** Null if the task belongs to no service. @throws AppError `engine.failed` if `raw` is not a valid task */
 export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   const record = parseRecord(taskRecord, raw, 'a task')
   if (record.ServiceID === '') return null
   const service = names.service(record.ServiceID)
   const shared = names.shared ?? String
   const nodeId = record.NodeID === '' ? null : shared(record.NodeID)
-  // The engine leaves out slot 0, which only jobs have
+  // Docker omits slot 0, which only jobs use.
   const slot = service?.mode.kind === 'replicated-job' ? (record.Slot ?? 0) : (record.Slot ?? null)
   const status = record.Status
-  const present = status?.State ?? 'new'
+  const currentState = status?.State ?? 'new'
   const container = status?.ContainerStatus
   const containerId =
     container?.ContainerID === undefined || container.ContainerID === '' ? null : container.ContainerID
-  const ended = present === 'complete' || present === 'failed' || present === 'shutdown'
+  const ended = currentState === 'complete' || currentState === 'failed' || currentState === 'shutdown'
   const serviceName = service?.name ?? record.ServiceID.slice(0, 12)
-  const place = slot ?? (nodeId === null ? null : (names.nodeName(nodeId) ?? nodeId.slice(0, 12)))
+  const suffix = slot ?? (nodeId === null ? null : (names.nodeName(nodeId) ?? nodeId.slice(0, 12)))
   const error = status?.Err ?? ''
   return {
     id: record.ID,
     version: record.Version,
-    // Joined, it is kept as one string; from a template, as three.
-    name: place === null ? serviceName : [serviceName, place].join('.'),
+    // Saves memory: V8 stores the result of `join` as one string, but a template literal as three.
+    name: suffix === null ? serviceName : [serviceName, suffix].join('.'),
     serviceId: shared(record.ServiceID),
     slot,
     nodeId,
-    state: present,
+    state: currentState,
     desiredState: record.DesiredState,
-    phase: taskPhaseOf(present, record.DesiredState, nodeId !== null && names.isNodeDown?.(nodeId) === true),
+    phase: taskPhaseOf(
+      currentState,
+      record.DesiredState,
+      nodeId !== null && names.isNodeDown?.(nodeId) === true,
+    ),
     message: status?.Message ?? '',
     error: error === '' ? null : withoutMountPasswords(error),
     exitCode: ended && containerId !== null ? (container?.ExitCode ?? 0) : null,
     containerId,
     image: shared(record.Spec?.ContainerSpec?.Image ?? record.Spec?.PluginSpec?.Remote ?? ''),
     restarts: 0,
-    startedAt: present === 'running' ? (status?.Timestamp ?? null) : null,
+    startedAt: currentState === 'running' ? (status?.Timestamp ?? null) : null,
     since: status?.Timestamp === undefined || status.Timestamp === '' ? record.CreatedAt : status.Timestamp,
     createdAt: record.CreatedAt,
   }

@@ -1,32 +1,31 @@
-// Reads a tar archive as it comes: what is in it, and the text of a few small files.
+// Streams the entries of a tar archive and reads the text of selected small files.
 import { Readable } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
 import { extract } from 'tar-stream'
 
-export interface TarFound {
+export interface TarEntry {
   readonly path: string
-  /** When it was changed last, seconds since 1970. */
-  readonly changed: number
-  /** Of the files that were asked for; null for all others. */
+  /** Seconds since the epoch. */
+  readonly modifiedAt: number
+  /** Null unless the file was requested. */
   readonly text: string | null
 }
 
-/** More is none of the files that are read here. */
-const mostText = 256 * 1024
+const MAX_TEXT_BYTES = 256 * 1024
 
-/** To the end of the source. Throws where it is no archive, or ends early. */
+/** Throws if the archive is invalid or truncated. */
 export async function* tarEntries(
   source: AsyncIterable<Uint8Array>,
   wanted: ReadonlySet<string>,
-): AsyncGenerator<TarFound> {
+): AsyncGenerator<TarEntry> {
   const archive = extract()
   const bytes = Readable.from(source, { objectMode: false })
   bytes.once('error', (error) => archive.destroy(error))
   bytes.pipe(archive)
   for await (const entry of archive) {
     const { name: path, mtime, size } = entry.header
-    const text = wanted.has(path) && size <= mostText ? await textOf(entry) : null
+    const text = wanted.has(path) && size <= MAX_TEXT_BYTES ? await textOf(entry) : null
     entry.resume()
-    yield { path, changed: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
+    yield { path, modifiedAt: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
   }
 }

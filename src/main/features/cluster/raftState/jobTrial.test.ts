@@ -1,18 +1,18 @@
-// A change that the machine undoes by itself, unless it is told to keep it: whoever began it may have ended meanwhile.
+// During a trial, the node rolls a change back unless it is committed, because Swarmdeck may have exited.
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { ended, playedMachine, type PlayedMachine } from '../../../../testing/cluster/jobFixture.ts'
+import { waitForExit, createFakeJobNode, type FakeJobNode } from '../../../../testing/cluster/jobFixture.ts'
 import { changes } from './stateChanges.ts'
-import { keepScript } from './workplace.ts'
+import { commitScript } from './workDir.ts'
 
-describe('a restored state on trial', () => {
-  let machine: PlayedMachine
+describe('a restored state during its trial period', () => {
+  let machine: FakeJobNode
   const replace = changes.replace('swarm.before')
   const wal = (): string => machine.text('swarm', 'raft', 'wal')
-  const onTrial = (): Promise<number> => eventually(() => expect(machine.status().phase).toBe('trying'))
-  const isBack = (): void => {
+  const waitForTrial = (): Promise<number> => eventually(() => expect(machine.status().phase).toBe('trying'))
+  const expectRolledBack = (): void => {
     expect(wal()).toBe('present')
     expect(existsSync(machine.at('swarm.before'))).toBe(false)
     expect(existsSync(join(machine.dir, 'tried'))).toBe(false)
@@ -20,42 +20,42 @@ describe('a restored state on trial', () => {
   }
 
   beforeEach(() => {
-    machine = playedMachine()
+    machine = createFakeJobNode()
     mkdirSync(join(machine.dir, 'new', 'swarm', 'raft'), { recursive: true })
     writeFileSync(join(machine.dir, 'new', 'swarm', 'raft', 'wal'), 'restored')
   })
   afterEach(() => machine.close())
 
-  it('stays where the machine is told to keep it, and can still be put back', async () => {
+  it('is kept when committed and can still be rolled back', async () => {
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     expect(machine.runs()).toBe(true)
     expect(wal()).toBe('restored')
-    machine.shell(keepScript)
-    await ended(guard)
+    machine.shell(commitScript)
+    await waitForExit(guard)
     expect(machine.status()).toEqual({ phase: 'started' })
     expect(wal()).toBe('restored')
     expect(machine.text('swarm.before', 'raft', 'wal')).toBe('present')
     expect(readdirSync(machine.root).sort()).toEqual(['swarm', 'swarm.before', 'swarmdeck-abcdef'])
     await machine.run(changes.putBack('swarm.before'))
-    isBack()
+    expectRolledBack()
   })
 
-  it('is undone where nobody says anything in time, with the engine down', async () => {
+  it('is rolled back with Docker stopped if it is not committed in time', async () => {
     await machine.run({ ...replace, trial: 1 })
     expect(machine.status()).toMatchObject({
       phase: 'failed',
-      reason: expect.stringContaining('not heard of'),
+      reason: expect.stringContaining('did not confirm'),
     })
-    isBack()
+    expectRolledBack()
     expect(machine.calls().map((call) => call.split(' ')[0])).toEqual(['stop', 'start', 'stop', 'start'])
-    // A word that comes too late changes nothing.
-    machine.shell(keepScript)
+    // A late commit has no effect.
+    machine.shell(commitScript)
     expect(machine.ask().phase).toBe('failed')
-    isBack()
+    expectRolledBack()
   })
 
-  it('stays where the machine leads a swarm by then, though nobody said so', async () => {
+  it('is kept without a commit if the node has become the leader', async () => {
     writeFileSync(join(machine.fake, 'leads'), '')
     await machine.run({ ...replace, trial: 1 })
     expect(machine.status()).toEqual({ phase: 'started' })
@@ -64,39 +64,39 @@ describe('a restored state on trial', () => {
     expect(existsSync(machine.at('swarmdeck.lock'))).toBe(false)
   })
 
-  it('is undone at once when that is asked for, even where the machine leads', async () => {
+  it('is rolled back immediately on request, even if the node is the leader', async () => {
     writeFileSync(join(machine.fake, 'leads'), '')
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     writeFileSync(join(machine.dir, 'stop'), '')
-    await ended(guard)
+    await waitForExit(guard)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'stopped' })
-    isBack()
+    expectRolledBack()
   })
 
-  it('keeps other work away, which would be undone with it', async () => {
+  it('holds the lock, so that no other job can run', async () => {
     machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     expect(existsSync(machine.at('swarmdeck.lock', 'who'))).toBe(true)
   })
 
-  it('is undone where the job is killed', async () => {
+  it('is rolled back if the job is killed', async () => {
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     process.kill(Number(machine.workerId()), 'SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     expect(machine.status().phase).toBe('failed')
-    isBack()
+    expectRolledBack()
   })
 
-  it('that was told to stay is not undone by a machine that lost its power in that moment', async () => {
+  it('is kept if the node loses power right after the commit', async () => {
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     const worker = Number(machine.workerId())
     guard.kill('SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     process.kill(worker, 'SIGSTOP')
-    machine.shell(keepScript)
+    machine.shell(commitScript)
     process.kill(worker, 'SIGKILL')
     await eventually(() => expect(machine.ask()).toEqual({ phase: 'started' }))
     expect(wal()).toBe('restored')
@@ -104,29 +104,29 @@ describe('a restored state on trial', () => {
   })
 })
 
-describe('a key that lies open on trial', () => {
-  let machine: PlayedMachine
+describe('a decrypted key during its trial period', () => {
+  let machine: FakeJobNode
   const key = (): string => machine.text('swarm', 'certificates', 'swarm-node.key')
   beforeEach(() => {
-    machine = playedMachine()
+    machine = createFakeJobNode()
     writeFileSync(join(machine.dir, 'new.key'), 'open')
   })
   afterEach(() => machine.close())
 
-  it('is locked again where nobody says anything in time', async () => {
+  it('is encrypted again if it is not committed in time', async () => {
     await machine.run({ ...changes.ready({ locked: true, outside: false }), trial: 1 })
     expect(key()).toBe('locked')
     expect(readdirSync(machine.dir).filter((name) => name.includes('key'))).toEqual([])
   })
 
-  it('is left as it is where swarm has locked it meanwhile, with newer keys in it', async () => {
+  it('is not overwritten if Swarm has already encrypted it with newer keys', async () => {
     const newer = 'Proc-Type: 4,ENCRYPTED'
     const file = machine.at('swarm', 'certificates', 'swarm-node.key')
     const guard = machine.start(changes.ready({ locked: true, outside: false }))
     await eventually(() => expect(machine.status().phase).toBe('trying'))
     writeFileSync(file, newer)
     writeFileSync(join(machine.dir, 'stop'), '')
-    await ended(guard)
+    await waitForExit(guard)
     expect(key()).toBe(newer)
   })
 })

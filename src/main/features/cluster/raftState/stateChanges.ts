@@ -1,22 +1,22 @@
-// What is done to a manager's state while its engine is down, and how it is taken back: parts of the script in jobScript.ts.
-import { trialSeconds } from './jobScript.ts'
+// Script fragments for jobScript.ts that change a manager's state and roll it back.
+import { TRIAL_SECONDS } from './jobScript.ts'
 
-const openKey = String.raw`
+const installDecryptedKey = String.raw`
   key="$root/swarm/certificates/swarm-node.key"
   cp -p "$key" "$dir/old.key" && cp -p "$key" "$dir/new.file" && cat "$dir/new.key" >"$dir/new.file" || return 1
   mv -f "$dir/new.file" "$key" || return 1
   rm -f "$dir/new.key"
   ! command -v restorecon >/dev/null 2>&1 || restorecon "$key" || :`
 
-/** An engine is in a swarm where it finds this file. */
-const stepOutside = String.raw`
+/** Docker rejoins its swarm at startup only if this file exists. */
+const detachFromSwarm = String.raw`
   mv -f "$root/swarm/docker-state.json" "$dir/docker-state.json" || return 1`
 
-/** The changes that are made while an engine is down. All names are within the two folders. */
+/** All paths stay within `$root` and `$dir`. */
 export const changes = {
-  /** The engine is started again, and what ran beside the swarm with it. */
+  /** Only restarts Docker and its standalone containers. */
   nothing: { change: ':', undo: ':', after: ':' },
-  /** Copies the state; archiving it can wait until the engine runs again. */
+  /** Archives the copy after Docker restarts, to keep the downtime short. */
   copy: {
     change: 'cp -a "$root/swarm" "$dir/swarm"',
     undo: ':',
@@ -29,52 +29,52 @@ export const changes = {
   sum=$(checksum "$dir/archive") || return 1
   say "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
-  /** Puts `new/swarm` in the place of the present state, which is kept under another name. An empty folder is none. */
-  replace: (keptAs: string) => ({
+  /** Replaces the state with `new/swarm` and renames the old one. An empty folder counts as no state. */
+  replace: (savedAs: string) => ({
     change: String.raw`
-  [ ! -e "$root/${keptAs}" ] || return 1
+  [ ! -e "$root/${savedAs}" ] || return 1
   rmdir "$root/swarm" 2>/dev/null
-  if [ -d "$root/swarm" ]; then mv "$root/swarm" "$root/${keptAs}" || return 1; else : >"$dir/fresh"; fi
+  if [ -d "$root/swarm" ]; then mv "$root/swarm" "$root/${savedAs}" || return 1; else : >"$dir/fresh"; fi
   mv "$dir/new/swarm" "$root/swarm" || return 1
   ! command -v restorecon >/dev/null 2>&1 || restorecon -R "$root/swarm" || :`,
-    undo: backAgain(keptAs),
+    undo: undoReplace(savedAs),
     after: ':',
-    trial: trialSeconds,
+    trial: TRIAL_SECONDS,
   }),
-  /** Takes `replace` back; in the same folder. */
-  putBack: (keptAs: string) => ({ change: backAgain(keptAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
+  /** Reverts `replace`. Must run in the same working directory. */
+  putBack: (savedAs: string) => ({ change: undoReplace(savedAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
   /**
-   * What a manager needs that cannot begin a new cluster as it is. `locked`: `new.key` in the place of its key. `outside`: its
-   * engine starts in no swarm, with all it knew still there.
+   * Prepares a manager for a forced new cluster. `locked` replaces its node key with `new.key`. `outside` starts
+   * Docker outside the swarm, with the Raft state still on disk.
    */
   ready: ({ locked, outside }: { readonly locked: boolean; readonly outside: boolean }) => ({
-    change: `${outside ? stepOutside : ''}${locked ? openKey : ''}`,
-    undo: asBefore(),
+    change: `${outside ? detachFromSwarm : ''}${locked ? installDecryptedKey : ''}`,
+    undo: undoReady(),
     after: ':',
-    trial: trialSeconds,
+    trial: TRIAL_SECONDS,
   }),
-  /** Takes `ready` back; in the same folder. */
-  unready: { change: asBefore(), undo: ':', after: ':' },
+  /** Reverts `ready`. Must run in the same working directory. */
+  unready: { change: undoReady(), undo: ':', after: ':' },
 } as const
 
-/** However far `replace` got; a second time it does nothing. */
-function backAgain(keptAs: string): string {
+/** Idempotent, and safe after a partial `replace`. */
+function undoReplace(savedAs: string): string {
   return String.raw`
-  if [ -d "$root/${keptAs}" ]; then
+  if [ -d "$root/${savedAs}" ]; then
     if [ -d "$root/swarm" ]; then rm -rf "$dir/tried"; mv "$root/swarm" "$dir/tried" || return 1; fi
-    mv "$root/${keptAs}" "$root/swarm" || return 1
+    mv "$root/${savedAs}" "$root/swarm" || return 1
   elif [ -e "$dir/fresh" ] && [ -d "$root/swarm" ]; then
     rm -rf "$dir/tried"; mv "$root/swarm" "$dir/tried" || return 1
   fi
   rm -f "$dir/fresh"`
 }
 
-/** However far `ready` got. */
-function asBefore(): string {
+/** Safe after a partial `ready`. */
+function undoReady(): string {
   return String.raw`
   [ ! -e "$dir/docker-state.json" ] || mv -f "$dir/docker-state.json" "$root/swarm/docker-state.json" || return 1
   key="$root/swarm/certificates/swarm-node.key"
-  # Where swarm has locked it again meanwhile, the file holds newer keys of the Raft log too.
+  # If Swarm has encrypted the key again, the file also contains newer Raft keys, so keep it.
   ! grep -q ENCRYPTED "$key" 2>/dev/null || return 0
   [ ! -s "$dir/old.key" ] || { cp -p "$dir/old.key" "$dir/old.file" && mv -f "$dir/old.file" "$key"; }`
 }

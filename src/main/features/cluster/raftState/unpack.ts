@@ -1,13 +1,17 @@
-// A backup unpacked on a machine, beside the state it will replace: looked through, and made to fit that machine.
+// Unpacks and validates a backup on a node, and adapts it to that node.
 import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
 import { AppError } from '../../../../shared/errors.ts'
-import { isExpired } from './look.ts'
-import { fitting, savedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
-import { isLocked, unlockedKey } from './unlockedKey.ts'
-import type { Workplace } from './workplace.ts'
+import { isExpired } from './inspectNode.ts'
+import {
+  adaptAddresses,
+  parseSavedAddresses,
+  type SavedAddresses,
+} from '../../../core/state/savedAddresses.ts'
+import { isLocked, decryptNodeKey } from './decryptNodeKey.ts'
+import type { WorkDir } from './workDir.ts'
 
-/** How many bytes an archive unpacks to. @throws AppError `backup.damaged` where it is no gzip */
+/** Throws `backup.damaged` if the data is not gzip. */
 export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
   let total = 0
   try {
@@ -15,21 +19,21 @@ export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: Ab
       bytes,
       createGunzip(),
       async (source: AsyncIterable<Uint8Array>) => {
-        for await (const piece of source) total += piece.length
+        for await (const chunk of source) total += chunk.length
       },
       { signal },
     )
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof AppError) throw error
-    throw new AppError('backup.damaged', 'The backup is no archive.', { cause: error })
+    throw new AppError('backup.damaged', 'The backup is not a valid archive.', { cause: error })
   }
   return total
 }
 
-/** Unpacks `archive` of the workplace into `new`. @throws AppError `backup.damaged` where it is none of a manager's state */
-export async function unpack(place: Workplace, signal: AbortSignal): Promise<void> {
-  const said = await place.run(
+/** Unpacks `archive` into `new` in the working directory. Throws `backup.damaged` unless it is a manager's state. */
+export async function unpack(workDir: WorkDir, signal: AbortSignal): Promise<void> {
+  const output = await workDir.run(
     String.raw`
 cd "$dir" || exit 1
 tar -tzf archive >names || { echo broken; exit 0; }
@@ -45,63 +49,65 @@ rm -f archive names
 echo whole`,
     signal,
   )
-  if (said.trim() === 'whole') return
-  throw new AppError('backup.damaged', 'The archive does not hold the Raft state of a manager.', {
-    details: { said: said.trim() },
+  if (output.trim() === 'whole') return
+  throw new AppError('backup.damaged', 'The archive does not contain the Raft state of a manager.', {
+    details: { said: output.trim() },
   })
 }
 
-/** What the unpacked state needs on its new machine. */
-export interface Fit {
-  /** Its own addresses. */
-  readonly own: readonly string[]
+export interface AdaptOptions {
+  readonly nodeAddresses: readonly string[]
   readonly advertise: string
-  /** Opens the node's key where it is locked; null where none is known. */
+  /** The unlock key, or null if it is unknown. */
   readonly key: string | null
 }
 
-export interface Fitted extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
-  /** Its key was locked, and is open now. */
+export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
+  /** True if the node key was encrypted. It has now been decrypted. */
   readonly locked: boolean
-  /** Its certificate has expired: those of the other nodes may have, too. */
+  /** True if the certificate has expired, in which case those of the other nodes may have too. */
   readonly expired: boolean
 }
 
 /**
- * Opens the key of the unpacked state, and takes from it what would lead the engine back into its swarm: that would meet the
- * managers of today, and not take an expired certificate at all. A new cluster is forced from there.
- * @throws AppError `swarm.locked` without a key, `swarm.unlockKeyWrong`
+ * Decrypts the node key and removes docker-state.json, so that Docker starts outside the swarm, ready for a forced
+ * new cluster. Otherwise, it would contact the current managers or reject an expired certificate.
+ * Throws `input.invalid` if the key is missing, or `swarm.unlockKeyWrong`.
  */
-export async function fit(
-  place: Workplace,
-  { own, advertise, key }: Fit,
+export async function adaptState(
+  workDir: WorkDir,
+  { nodeAddresses, advertise, key }: AdaptOptions,
   signal: AbortSignal,
-): Promise<Fitted> {
-  const text = await place.run('cat "$dir/new/swarm/docker-state.json"', signal)
-  const kept = savedAddresses(text)
-  if (kept === null)
-    throw new AppError('backup.damaged', 'What the engine kept of its addresses cannot be read.')
-  const { listen, dataPath } = fitting(kept, own, advertise)
-  const nodeKey = await place.run('cat "$dir/new/swarm/certificates/swarm-node.key"', signal)
+): Promise<AdaptedState> {
+  const text = await workDir.run('cat "$dir/new/swarm/docker-state.json"', signal)
+  const saved = parseSavedAddresses(text)
+  if (saved === null)
+    throw new AppError('backup.damaged', 'The node addresses in the backup could not be read.')
+  const { listen, dataPath } = adaptAddresses(saved, nodeAddresses, advertise)
+  const nodeKey = await workDir.run('cat "$dir/new/swarm/certificates/swarm-node.key"', signal)
   const locked = isLocked(nodeKey)
   if (locked) {
-    if (key === null) throw keyNeeded()
-    await overwrite(place, 'certificates/swarm-node.key', unlockedKey(nodeKey, key), signal)
+    if (key === null) throw keyRequiredError()
+    await overwrite(workDir, 'certificates/swarm-node.key', decryptNodeKey(nodeKey, key), signal)
   }
-  const said = await place.run('date +%s; cat "$dir/new/swarm/certificates/swarm-node.crt"', signal)
-  const expired = isExpired(said.slice(said.indexOf('\n') + 1), Number.parseInt(said, 10))
-  await place.run('rm "$dir/new/swarm/docker-state.json"', signal)
+  const output = await workDir.run('date +%s; cat "$dir/new/swarm/certificates/swarm-node.crt"', signal)
+  const expired = isExpired(output.slice(output.indexOf('\n') + 1), Number.parseInt(output, 10))
+  await workDir.run('rm "$dir/new/swarm/docker-state.json"', signal)
   return { listen, dataPath, locked, expired }
 }
 
-export const keyNeeded = (): AppError =>
-  new AppError('input.invalid', 'The swarm had autolock: its unlock key of that time is needed.', {
-    field: 'key',
-    hint: 'Enter the key that docker swarm unlock-key printed.',
-  })
+export const keyRequiredError = (): AppError =>
+  new AppError(
+    'input.invalid',
+    'This backup was made with autolock on, and requires the unlock key from that time.',
+    {
+      field: 'key',
+      hint: 'Enter the key that docker swarm unlock-key printed.',
+    },
+  )
 
-/** With the owner and rights of the file that is there. */
-async function overwrite(place: Workplace, file: string, text: string, signal: AbortSignal): Promise<void> {
-  await place.write('over', text, signal)
-  await place.run(`cat "$dir/over" >"$dir/new/swarm/${file}" && rm -f "$dir/over"`, signal)
+/** Keeps the existing file's owner and permissions. */
+async function overwrite(workDir: WorkDir, file: string, text: string, signal: AbortSignal): Promise<void> {
+  await workDir.write('over', text, signal)
+  await workDir.run(`cat "$dir/over" >"$dir/new/swarm/${file}" && rm -f "$dir/over"`, signal)
 }

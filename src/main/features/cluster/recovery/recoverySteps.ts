@@ -1,4 +1,4 @@
-// What to do about a lost quorum, in order: first what brings managers back and loses nothing, last what does. Pure.
+// Plans the recovery from a lost quorum. Safe steps come first, and steps that can lose data come last.
 import {
   joinCommand,
   maskedToken,
@@ -10,89 +10,100 @@ import { assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import {
-  othersOf,
-  sentences,
-  wrongClock,
-  type RecoveryScene,
+  otherManagers,
+  joinSentences,
+  wrongClockHint,
+  type RecoveryContext,
   type RecoveryStep,
-  type SeenManager,
-  dayOf,
+  type ProbedManager,
+  formatUtcTime,
   hostOf,
   isUp,
-} from './recoveryScene.ts'
+} from './recoveryContext.ts'
 
-export function recoverySteps(scene: RecoveryScene): RecoveryStep[] {
-  const { managers, quorum, away } = scene
-  const returning = inOrder(scene)
+export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
+  const { managers, quorum, downNodes } = context
+  const recoverable = managerSteps(context)
   if (quorum) {
     const expired = managers.flatMap((each, index) =>
-      each.state === 'expired' ? [expiredStep(each, index, scene)] : [],
+      each.state === 'expired' ? [expiredStep(each, index, context)] : [],
     )
-    const others = [...expired, ...(away.length === 0 ? [] : [awayStep(scene)])]
-    return [...returning, ...others, ...(returning.length + others.length === 0 ? [done] : [])]
+    const others = [...expired, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
+    return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [done] : [])]
   }
   const leading = managers.findIndex(({ leads }) => leads)
   if (leading >= 0) {
-    const isOff = scene.connected !== 'locked'
+    const isPartitioned = context.connected !== 'locked'
     return [
-      ...(isOff ? [cutOff(scene, leading)] : []),
-      ...inOrder(scene, ['engineDown', 'partDown', 'locked']),
+      ...(isPartitioned ? [partitionStep(context, leading)] : []),
+      ...managerSteps(context, ['engineDown', 'partDown', 'locked']),
     ]
   }
-  const last = lastResort(scene)
-  const hasOthers = othersOf(scene).length > 0
-  return [...returning, ...last, ...(last.length > 0 && hasOthers ? [rejoin(scene)] : [])]
+  const last = lastResort(context)
+  const hasOthers = otherManagers(context).length > 0
+  return [...recoverable, ...last, ...(last.length > 0 && hasOthers ? [rejoin(context)] : [])]
 }
 
 const done: RecoveryStep = {
   kind: 'done',
   title: 'The swarm has a leader',
-  detail: 'A majority of its managers answers: nothing has to be recovered.',
+  detail: 'A majority of the managers is reachable, so no recovery is needed.',
   manager: null,
   commands: [],
 }
 
-const allReturning = ['unreachable', 'loginRefused', 'unknown', 'engineDown', 'partDown', 'locked'] as const
-/** Can come back as what it was. */
-type Returning = (typeof allReturning)[number]
+const recoverableStates = [
+  'unreachable',
+  'loginRefused',
+  'unknown',
+  'engineDown',
+  'partDown',
+  'locked',
+] as const
+/** States from which a manager can return without rejoining. */
+type RecoverableState = (typeof recoverableStates)[number]
 
-/** One step a manager that can come back: reach it, start its engine, unlock it. */
-function inOrder(scene: RecoveryScene, which: readonly Returning[] = allReturning): RecoveryStep[] {
-  return which.flatMap((state) =>
-    scene.managers.flatMap((manager, index) =>
-      manager.state === state ? [returnStep(state, manager, index, scene)] : [],
+/** Returns one step per recoverable manager, ordered by state. */
+function managerSteps(
+  context: RecoveryContext,
+  states: readonly RecoverableState[] = recoverableStates,
+): RecoveryStep[] {
+  return states.flatMap((state) =>
+    context.managers.flatMap((manager, index) =>
+      manager.state === state ? [managerStep(state, manager, index, context)] : [],
     ),
   )
 }
 
-function returnStep(
-  state: Returning,
-  manager: SeenManager,
+function managerStep(
+  state: RecoverableState,
+  manager: ProbedManager,
   index: number,
-  scene: RecoveryScene,
+  context: RecoveryContext,
 ): RecoveryStep {
   const { name, detail } = manager
   const host = hostOf(manager.address)
-  const isHere = scene.connected !== 'outside' && index === 0
-  const far = (...words: string[]): string => shellLine(isHere ? words : ['ssh', host, ...words])
-  const gain = gainOf(scene)
+  const isConnectedNode = context.connected !== 'outside' && index === 0
+  const remoteCommand = (...args: string[]): string =>
+    shellLine(isConnectedNode ? args : ['ssh', host, ...args])
+  const quorumNote = describeQuorumGain(context)
   switch (state) {
     case 'unreachable':
       return {
         kind: 'reach',
-        title: `Bring ${name} back within reach`,
-        detail: sentences(detail, 'Power it on, or mend its network.', gain),
+        title: `Bring ${name} back online`,
+        detail: joinSentences(detail, 'Power it on or fix its network connection.', quorumNote),
         manager: index,
         commands: [shellLine(['ping', '-c', '3', host]), shellLine(['ssh', host])],
       }
     case 'loginRefused':
       return {
         kind: 'reach',
-        title: `Get into ${name}`,
-        detail: sentences(
+        title: `Restore access to ${name}`,
+        detail: joinSentences(
           detail,
-          'It may run: let it accept that login and look again, or connect to it with another one',
-          gain,
+          'It may still be running. Fix the login and check again, or connect with different credentials',
+          quorumNote,
         ),
         manager: index,
         commands: [shellLine(['ssh', host])],
@@ -100,8 +111,8 @@ function returnStep(
     case 'unknown':
       return {
         kind: 'reach',
-        title: `Look at ${name}`,
-        detail: sentences(detail, 'Log in there and see whether it runs.', gain),
+        title: `Check ${name}`,
+        detail: joinSentences(detail, 'Log in to the node and check whether it is running.', quorumNote),
         manager: index,
         commands: [shellLine(['ssh', host])],
       }
@@ -109,22 +120,24 @@ function returnStep(
     case 'partDown':
       return {
         kind: 'start',
-        title: `${state === 'partDown' ? 'Restart' : 'Start'} the engine of ${name}`,
-        detail: sentences(detail, gain),
+        title: `${state === 'partDown' ? 'Restart' : 'Start'} Docker on ${name}`,
+        detail: joinSentences(detail, quorumNote),
         manager: index,
         commands: [
-          far('sudo', 'systemctl', state === 'partDown' ? 'restart' : 'start', 'docker'),
-          far('sudo', 'journalctl', '-u', 'docker', '-n', '50'),
+          remoteCommand('sudo', 'systemctl', state === 'partDown' ? 'restart' : 'start', 'docker'),
+          remoteCommand('sudo', 'journalctl', '-u', 'docker', '-n', '50'),
         ],
       }
     case 'locked':
       return {
         kind: 'unlock',
         title: `Unlock ${name}`,
-        detail: sentences(detail, gain),
+        detail: joinSentences(detail, quorumNote),
         manager: index,
         commands: [
-          isHere ? 'docker swarm unlock' : shellLine(['ssh', '-t', host, 'docker', 'swarm', 'unlock']),
+          isConnectedNode
+            ? 'docker swarm unlock'
+            : shellLine(['ssh', '-t', host, 'docker', 'swarm', 'unlock']),
         ],
       }
     default:
@@ -132,19 +145,18 @@ function returnStep(
   }
 }
 
-/** What one more manager means. */
-function gainOf({ managers, quorum }: RecoveryScene): string {
+function describeQuorumGain({ managers, quorum }: RecoveryContext): string {
   if (quorum) return ''
   const up = managers.filter(isUp).length + 1
   const needed = majority(managers.length)
   if (up >= needed)
-    return `With it ${up} of ${managers.length} managers are up: the swarm works again, and nothing is lost.`
-  return `With it ${up} of ${managers.length} managers are up; ${needed} are needed.`
+    return `With this node, ${up} of ${managers.length} managers are up, which restores quorum without data loss.`
+  return `With this node, ${up} of ${managers.length} managers are up; quorum requires ${needed}.`
 }
 
-/** The others work without this one: forcing anything here would take the swarm from them. */
-function cutOff({ managers, name, connected }: RecoveryScene, leading: number): RecoveryStep {
-  const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClock} ` : ''
+/** The other managers have quorum without this node, so forcing a new cluster here would override them. */
+function partitionStep({ managers, name, connected }: RecoveryContext, leading: number): RecoveryStep {
+  const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClockHint} ` : ''
   const { name: other, address } = managers[leading] ?? { name: 'another manager', address: '' }
   const host = hostOf(address)
   return connected === 'outside' || connected === 'broken'
@@ -153,51 +165,52 @@ function cutOff({ managers, name, connected }: RecoveryScene, leading: number): 
         title: `Connect to ${other}`,
         detail:
           connected === 'outside'
-            ? `It is a manager and has a leader: the swarm works. ${name} is no manager of it.`
-            : `It has a leader: the swarm works, only without ${name}. ${expired}Should ${name} stay so, let it leave by force and join again.`,
+            ? `That manager reports a leader, so the swarm is working. ${name} is not one of its managers.`
+            : `That manager reports a leader, so the swarm is working without ${name}. ${expired}If ${name} does not recover, force it to leave and join it again.`,
         manager: leading,
         commands: [shellLine(['ssh', host])],
       }
     : {
         kind: 'reach',
-        title: `Mend the network between ${name} and ${other}`,
-        detail: `${other} has a leader: the swarm works, only without ${name}. Connect to it, and force nothing here.`,
+        title: `Fix the network between ${name} and ${other}`,
+        detail: `${other} reports a leader, so the swarm is working without ${name}. Connect to that manager, and do not force a new cluster.`,
         manager: leading,
         commands: [shellLine(['ping', '-c', '3', host]), shellLine(['nc', '-zv', host, '2377'])],
       }
 }
 
-/** What loses something: the changes since a backup, or the other managers. */
-function lastResort(scene: RecoveryScene): RecoveryStep[] {
-  const { managers, connected, name, backup, address } = scene
-  const returning = managers.filter(({ state }) => allReturning.some((each) => each === state)).length
-  const possible = managers.filter(isUp).length + returning >= majority(managers.length)
-  const [here] = managers
-  const expired = connected === 'broken' && here?.state === 'expired'
+/** These steps lose either the other managers or the changes made since the backup. */
+function lastResort(context: RecoveryContext): RecoveryStep[] {
+  const { managers, connected, name, backup, address } = context
+  const recoverable = managers.filter(({ state }) => recoverableStates.some((each) => each === state)).length
+  const possible = managers.filter(isUp).length + recoverable >= majority(managers.length)
+  const [connectedManager] = managers
+  const expired = connected === 'broken' && connectedManager?.state === 'expired'
   const refusing = managers.find(({ state }) => state === 'loginRefused')
-  const usual =
+  const defaultCondition =
     refusing !== undefined
-      ? `Not before somebody looked at ${refusing.name}: if it runs, this makes a second swarm beside it.`
+      ? `Check ${refusing.name} first. If it is still running, this splits the swarm in two.`
       : possible
-        ? 'Only where too few of the managers can be brought back.'
-        : 'Too few managers are left that could come back.'
-  // Its swarm was never seen from here, and such an engine names nobody: the others may work without it.
-  const when =
-    expired && here.nodeId === ''
-      ? `Which other managers there are is not known here. Only where none of them leads; else let ${name} leave by force and join again.`
-      : usual
+        ? 'Do this only if you cannot recover enough managers.'
+        : 'Too few managers can be recovered to restore quorum.'
+  // Swarmdeck has never seen this swarm, and an expired node lists no managers, so the others may still be working.
+  const condition =
+    expired && connectedManager.nodeId === ''
+      ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`
+      : defaultCondition
   if (connected === 'manager' || connected === 'locked' || expired) {
     const lock =
       connected === 'locked'
-        ? ' Its unlock key is needed for that.'
-        : ' With autolock on, use the button: the command alone cannot read the locked state, which can be lost.'
+        ? ' This requires the unlock key.'
+        : ' If autolock is on, use the button. The command alone cannot read the encrypted state and may destroy it.'
     const advertise = address === '' ? undefined : hostOf(address)
-    const second = backup === null ? '' : ` Should that fail, the backup of ${dayOf(backup.at)} is kept here.`
+    const backupNote =
+      backup === null ? '' : ` If this fails, you can restore the backup from ${formatUtcTime(backup.at)}.`
     return [
       {
         kind: 'force',
         title: `Force a new cluster on ${name}`,
-        detail: `${expired ? `${sentences(here.detail, wrongClock)} ` : ''}${when} It becomes the only manager, with all it knows; what only the others know is lost.${lock}${second}`,
+        detail: `${expired ? `${joinSentences(connectedManager.detail, wrongClockHint)} ` : ''}${condition} This node becomes the only manager and keeps its swarm state. Changes that reached only the other managers are lost.${lock}${backupNote}`,
         manager: 0,
         commands: expired ? forceExpiredCommands(advertise) : [forceNewCommand(advertise)],
       },
@@ -207,64 +220,70 @@ function lastResort(scene: RecoveryScene): RecoveryStep[] {
   return [
     {
       kind: 'restore',
-      title: `Restore the backup of ${dayOf(backup.at)}`,
-      detail: `${when} ${name} becomes the only manager, as ${backup.node} was then; what was changed since is lost.`,
+      title: `Restore the backup from ${formatUtcTime(backup.at)}`,
+      detail: `${condition} ${name} becomes the only manager, with the state backed up from ${backup.node}. All later changes are lost.`,
       manager: null,
       commands: commandLine({ kind: 'swarm.restore', backup: backup.id }),
     },
   ]
 }
 
-// Taking machines into a swarm again that are in it no more, or cannot come back by themselves. Pure.
+/** The swarm has a leader, so the expired manager's state can be discarded. */
 
-/** The others have a leader: they have no use for what it knows. */
 function expiredStep(
-  { name, nodeId, detail }: SeenManager,
+  { name, nodeId, detail }: ProbedManager,
   index: number,
-  scene: RecoveryScene,
+  context: RecoveryContext,
 ): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: `Let ${name} join again`,
-    detail: sentences(detail, wrongClock, 'It is removed, leaves by force and joins again'),
+    title: `Rejoin ${name}`,
+    detail: joinSentences(
+      detail,
+      wrongClockHint,
+      'Otherwise, remove the node, force it to leave and join it again',
+    ),
     manager: index,
     commands: [
-      `# on ${scene.name}`,
+      `# on ${context.name}`,
       shellLine(['docker', 'node', 'demote', nodeId]),
       shellLine(['docker', 'node', 'rm', '--force', nodeId]),
-      ...joinAgain(name, scene.address),
+      ...rejoinCommands(name, context.address),
     ],
   }
 }
 
-function rejoin(scene: RecoveryScene): RecoveryStep {
+function rejoin(context: RecoveryContext): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: 'Add the others again',
+    title: 'Rejoin the other managers',
     detail:
-      'Those that reach the new cluster come back by themselves within two minutes, as managers. The others have to leave by force and join again, with a token of the new cluster.',
+      'Managers that can reach the new cluster reconnect automatically within two minutes. Force the rest to leave, then join them with a token from the new cluster.',
     manager: null,
-    commands: othersOf(scene).flatMap(({ name }) => joinAgain(name, scene.address)),
+    commands: otherManagers(context).flatMap(({ name }) => rejoinCommands(name, context.address)),
   }
 }
 
-function awayStep({ away, address, name }: RecoveryScene): RecoveryStep {
+function downNodesStep({ downNodes, address, name }: RecoveryContext): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: away.length === 1 ? `Add ${away[0]?.hostname ?? 'it'} again` : `Add ${away.length} nodes again`,
+    title:
+      downNodes.length === 1
+        ? `Rejoin ${downNodes[0]?.hostname ?? 'the node'}`
+        : `Rejoin ${downNodes.length} nodes`,
     detail:
-      'They are away. Those that reach this manager come back by themselves within two minutes, as managers where they were managers. The others have to leave by force and join again, and its old entry is removed.',
+      'Nodes that can reach this manager reconnect automatically within two minutes, in their previous roles. If a node stays down, force it to leave, join it again and remove its old entry.',
     manager: null,
-    commands: away.flatMap(({ id, hostname }) => [
-      ...joinAgain(hostname, address),
+    commands: downNodes.flatMap(({ id, hostname }) => [
+      ...rejoinCommands(hostname, address),
       `# on ${name}`,
-      // By its id: once it has joined again, two nodes have that name.
+      // Use the ID, because two nodes have this hostname after the rejoin.
       shellLine(['docker', 'node', 'rm', '--force', id]),
     ]),
   }
 }
 
-const joinAgain = (name: string, address: string): string[] => [
+const rejoinCommands = (name: string, address: string): string[] => [
   `# on ${name}`,
   'docker swarm leave --force',
   joinCommand(maskedToken, address === '' ? 'MANAGER:2377' : withPort(address)),

@@ -1,4 +1,4 @@
-// The history in its thread and its file: from one run to the next, within its bound, and whatever became of the file.
+// Tests the history with a real worker and file.
 import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,8 +6,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { expectMode } from '../../../../testing/platform/platformFixture.ts'
 import { openBlockFile } from './blockFile.ts'
 import { openHistory, type History } from './history.ts'
-import type { KeptBlock } from './historyBook.ts'
-import type { Sample } from './lines.ts'
+import type { StoredBlock } from './historyStore.ts'
+import type { Sample } from './series.ts'
 
 let folder = ''
 let logged: string[] = []
@@ -46,22 +46,22 @@ const cpuIn = async (history: History): Promise<number[]> => {
   return (lines[0]?.values.cpu ?? []).filter((value) => !Number.isNaN(value))
 }
 
-it('is there again in the next run, and gone with its connection', async () => {
+it('survives a restart and is deleted with its connection', async () => {
   const first = open()
   add(first, 40)
-  // Closing does not wait for a thread that a busy machine has not started yet.
+  // Wait for the worker, because `close` gives up if a busy computer has not started it yet.
   await cpuIn(first)
   await first.close()
   expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)
   const second = open()
-  const kept = await cpuIn(second)
-  expect(kept.length).toBeGreaterThan(6)
-  expect(new Set(kept)).toEqual(new Set([40]))
+  const stored = await cpuIn(second)
+  expect(stored.length).toBeGreaterThan(6)
+  expect(new Set(stored)).toEqual(new Set([40]))
   second.forget(connectionId)
   expect(await cpuIn(second)).toEqual([])
 })
 
-it('is read by a program that does not write it', async () => {
+it('can be read by a process that does not write it', async () => {
   const other = open(false)
   add(other, 10)
   await other.close()
@@ -72,7 +72,7 @@ it('is read by a program that does not write it', async () => {
   expect((await cpuIn(open(false))).length).toBeGreaterThan(6)
 })
 
-it('begins anew where its file is damaged, and goes on in memory where it has none', async () => {
+it('replaces a corrupt file, and runs in memory if the file cannot be created', async () => {
   const path = join(folder, 'swarmdeck.metrics.db')
   writeFileSync(path, 'not a database '.repeat(1000))
   const history = open()
@@ -89,7 +89,7 @@ it('begins anew where its file is damaged, and goes on in memory where it has no
   expect(logged).toEqual([expect.stringContaining('no such file')])
 })
 
-it('keeps the last hour by itself where no thread can be started', async () => {
+it('keeps the last hour in memory if the worker cannot start', async () => {
   const history = openHistory(folder, (_, message) => logged.push(message), join(folder, 'missing.js'))
   opened.push(history)
   add(history, 40)
@@ -100,13 +100,13 @@ it('keeps the last hour by itself where no thread can be started', async () => {
   })
 })
 
-it('never grows beyond its bound: the oldest minutes go first', () => {
+it('stays within its size limit by deleting the oldest data', () => {
   const path = join(folder, 'small.db')
-  const longest = 2 * 1024 * 1024
-  const file = openBlockFile(path, longest)
+  const maxBytes = 2 * 1024 * 1024
+  const file = openBlockFile(path, maxBytes)
   const hour = 3_600_000
   const now = Math.floor(Date.now() / hour) * hour
-  const block = (name: string, start: number): KeptBlock => ({
+  const block = (name: string, start: number): StoredBlock => ({
     key: { kind: 'service', name, owner: '', nodeId: '' },
     grain: 1,
     start,
@@ -118,10 +118,10 @@ it('never grows beyond its bound: the oldest minutes go first', () => {
       connectionId,
       names.map((name) => block(name, now - ago * hour)),
     )
-  const kept = file.read(connectionId, { kind: 'service', name: 's7' }, 1, 0)
+  const stored = file.read(connectionId, { kind: 'service', name: 's7' }, 1, 0)
   file.close()
-  expect(statSync(path).size).toBeLessThanOrEqual(longest)
-  expect(kept.length).toBeGreaterThan(5)
-  expect(kept.length).toBeLessThan(41)
-  expect(kept.some(({ start }) => start === now)).toBe(true)
+  expect(statSync(path).size).toBeLessThanOrEqual(maxBytes)
+  expect(stored.length).toBeGreaterThan(5)
+  expect(stored.length).toBeLessThan(41)
+  expect(stored.some(({ start }) => start === now)).toBe(true)
 })

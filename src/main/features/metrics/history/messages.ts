@@ -1,12 +1,11 @@
-// What the program and the thread of its history say to each other.
-import type { PastRange } from './grains.ts'
-import type { Past } from './historyBook.ts'
-import type { Batch, Subject } from './lines.ts'
+// Messages between the main thread and the history worker.
+import type { HistoryRange } from './resolutions.ts'
+import type { HistoryData } from './historyStore.ts'
+import type { Batch, Subject } from './series.ts'
 
-/** What the thread starts with. */
-export interface HistoryFile {
+export interface HistoryWorkerData {
   readonly path: string
-  readonly longestBytes: number
+  readonly maxBytes: number
 }
 
 export type ToHistory =
@@ -16,7 +15,7 @@ export type ToHistory =
       readonly id: number
       readonly connectionId: string
       readonly subject: Subject
-      readonly range: PastRange
+      readonly range: HistoryRange
     }
   | { readonly kind: 'writes'; readonly writes: boolean }
   | { readonly kind: 'forget'; readonly connectionId: string }
@@ -24,7 +23,7 @@ export type ToHistory =
 
 export type FromHistory =
   | { readonly kind: 'ready' }
-  | { readonly kind: 'past'; readonly id: number; readonly past: Past }
+  | { readonly kind: 'past'; readonly id: number; readonly past: HistoryData }
   | { readonly kind: 'failed'; readonly id: number; readonly text: string }
-  /** The file cannot be used; what is in memory goes on. */
+  /** The file is unusable. The in-memory history still works. */
   | { readonly kind: 'trouble'; readonly text: string }

@@ -1,44 +1,44 @@
-// Autolock comes last of all, once every manager is in. Until then an engine that starts again finds back by itself, and a first
-// manager whose majority went with a half-joined second one can begin its cluster anew: a locked one cannot (moby/moby#36852).
-// Nobody was shown the key yet, so the set-up holds it, sealed, until it is removed or undone.
+// Autolock is turned on last, after all managers have joined. Until then, a restarted manager rejoins
+// automatically, and a first manager that lost quorum to a partial join can force a new cluster. A locked one
+// cannot (moby/moby#36852). The user has not seen the key yet, so the setup stores it encrypted until the
+// setup is deleted or undone.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
   changeSwarm,
   isAutolocked,
-  leadsOrFollows,
+  isActiveManager,
   readSwarm,
   readUnlockKey,
-  untilStanding,
+  waitForMembership,
 } from '../../cluster/index.ts'
-import type { Standing } from '../../../core/docker/membership.ts'
-import { askedAnew, isLeaderless } from '../../../core/state/leaderless.ts'
-import type { SceneMachine } from '../setupDocument.ts'
-import { whoseLock } from './lockedEngine.ts'
-import { managerEngine, managerEngines, within } from './managerEngine.ts'
-import { refuseLocked } from './sameSwarm.ts'
-import type { RunContext, Work } from './work.ts'
+import type { SwarmMembership } from '../../../core/docker/membership.ts'
+import { retryIfStalled, isLeaderless } from '../../../core/state/leaderless.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { identifyLockedSwarm } from './lockedEngine.ts'
+import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'
+import { assertUnlocked } from './swarmOwnership.ts'
+import type { RunContext, StepHandler } from './stepHandler.ts'
 
-/** Another manager that says nothing for so long does not tell the key; milliseconds. */
-const askMs = 30_000
-/** A manager that was unlocked finds its leader within; milliseconds. */
-const backMs = 25_000
+const REQUEST_TIMEOUT_MS = 30_000
+/** How long an unlocked manager has to find the leader. */
+const REJOIN_TIMEOUT_MS = 25_000
 
-/** POST /swarm/update where the new swarm shall lock itself, then GET /swarm/unlockkey. */
-export const lock: Work = {
-  limitMs: 200_000,
-  breakable: false,
-  take: async (context) => {
+/** Turns autolock on (POST /swarm/update) and stores the key (GET /swarm/unlockkey). */
+export const lock: StepHandler = {
+  timeoutMs: 200_000,
+  cancelable: false,
+  run: async (context) => {
     const { tools, signal } = context
     const engine = await managerEngine(context)
     if (!isAutolocked(await readSwarm(engine, signal))) await setAutolock(engine, true, signal)
     const key = await readUnlockKey(engine, signal)
     if (key === '') {
-      throw new AppError('engine.failed', 'Autolock is on, but the engine does not tell the unlock key.', {
-        hint: 'Start no manager again before you have the key. Try again, or run docker swarm unlock-key on a manager.',
+      throw new AppError('engine.failed', 'Autolock is on, but Docker did not return the unlock key.', {
+        hint: 'Do not restart any manager until you have the key. Try again, or run docker swarm unlock-key on a manager.',
       })
     }
-    await tools.unlockKeys.hold(key)
+    await tools.unlockKeys.save(key)
     return 'Autolock is on'
   },
 }
@@ -52,40 +52,40 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * With autolock off meanwhile: a manager that comes back locked may lose its part in overlay networks again as it is unlocked.
- * Only in a new swarm that nobody uses yet, since turning it on again makes another unlock key.
+ * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking
+ * again. This applies only to a new, unused swarm, since turning autolock back on generates a new key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
-  const { signal, scene, mayStopTasks } = context
-  if (scene.kind !== 'new' || !mayStopTasks) return work()
+  const { signal, spec, mayStopTasks } = context
+  if (spec.kind !== 'new' || !mayStopTasks) return work()
   const engine = await managerEngine(context)
   if ((await readUnlockKey(engine, signal)) === '') return work()
-  context.say('Turning autolock off for the moment')
+  context.report('Temporarily turning autolock off')
   await setAutolock(engine, false, signal)
   try {
     return await work()
   } finally {
-    const limit = AbortSignal.timeout(askMs)
+    const deadline = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
     try {
-      await setAutolock(await managerEngine({ ...context, signal: limit }), true, limit)
+      await setAutolock(await managerEngine({ ...context, signal: deadline }), true, deadline)
     } catch {
-      // Why `work` failed, if it did, matters more.
-      context.say('Autolock is off now: turn it on again with docker swarm update --autolock=true')
+      // Do not hide an error thrown by `work`.
+      context.report('Autolock is still off. Turn it on with docker swarm update --autolock=true')
     }
   }
 }
 
 /**
- * As a manager tells it that is open; empty where autolock is off or nobody knows it. Errors: `swarm.noQuorum` and the like where
- * the managers look for a leader.
+ * Reads the key from any unlocked manager. Returns an empty string if autolock is off or no manager provides
+ * the key. Throws `swarm.noQuorum` or a similar error during a leader election.
  */
-async function keyOf({ tools, scene, signal }: RunContext): Promise<string> {
+async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<string> {
   try {
-    return await within(askMs, signal, (limit) =>
+    return await runWithTimeout(REQUEST_TIMEOUT_MS, signal, (deadline) =>
       Promise.any(
-        managerEngines({ tools, scene, signal: limit }).map(async (engine) => {
-          const asked = await engine
-          return askedAnew((each) => readUnlockKey(asked, each), limit)
+        managerEngines({ tools, spec, signal: deadline }).map(async (engine) => {
+          const manager = await engine
+          return retryIfStalled((each) => readUnlockKey(manager, each), deadline)
         }),
       ),
     )
@@ -97,55 +97,55 @@ async function keyOf({ tools, scene, signal }: RunContext): Promise<string> {
 }
 
 /**
- * Until a machine of this run takes part again; one that came back locked is unlocked. POST /swarm/unlock, GET /info.
- * Errors: `swarm.locked` where nobody knows the key, `swarm.unlockKeyWrong`, `timeout`.
+ * Waits until a server is active in the swarm again, and unlocks it if needed.
+ * Throws `swarm.locked` if the key is unknown, `swarm.unlockKeyWrong` or `timeout`.
  */
-export async function backInSwarm(
+export async function waitForRejoin(
   context: RunContext,
-  { id, name, role }: SceneMachine,
-  { key, withinMs }: { readonly key: string; readonly withinMs: number },
-): Promise<Standing> {
-  const takesPart = (standing: Standing): boolean =>
-    role === 'manager' ? leadsOrFollows(standing) : standing.state === 'active'
+  { id, name, role }: MachineSpec,
+  { key, timeoutMs }: { readonly key: string; readonly timeoutMs: number },
+): Promise<SwarmMembership> {
+  const hasRejoined = (membership: SwarmMembership): boolean =>
+    role === 'manager' ? isActiveManager(membership) : membership.state === 'active'
   const engine = (signal: AbortSignal): Promise<Engine> => context.tools.host(id).engine(signal)
-  const waiting = untilStanding(takesPart, { engine, name, key, signal: context.signal, limitMs: withinMs })
+  const waiting = waitForMembership(hasRejoined, { engine, name, key, signal: context.signal, timeoutMs })
   for (;;) {
     const next = await waiting.next()
     if (next.done === true) return next.value
-    context.say(next.value.detail)
+    context.report(next.value.detail)
   }
 }
 
 /**
- * Before a run goes on: a machine that it had begun on, and that is locked since, is unlocked.
- * Errors: `swarm.locked` where it is in another swarm, or nobody tells the key; `swarm.unlockKeyWrong`.
+ * Unlocks a server that has become locked since an earlier run added it.
+ * Throws `swarm.locked` if it is in another swarm or the key is unavailable, or `swarm.unlockKeyWrong`.
  */
-export async function unlocked(
+export async function unlockMachine(
   context: RunContext,
-  machine: SceneMachine,
-  standing: Standing,
-): Promise<Standing> {
+  machine: MachineSpec,
+  membership: SwarmMembership,
+): Promise<SwarmMembership> {
   const { name } = machine
-  if (!context.wasBegun(machine.id) || (await whoseLock(context, machine)) === 'foreign')
-    refuseLocked(name, standing)
-  const key = await keyOf(context)
+  if (!context.wasStarted(machine.id) || (await identifyLockedSwarm(context, machine)) === 'foreign')
+    assertUnlocked(name, membership)
+  const key = await findUnlockKey(context)
   if (key === '') {
     throw new AppError(
       'swarm.locked',
-      `${name} is locked since its engine started, and no other manager tells the key.`,
+      `${name} has been locked since Docker restarted, and no other manager can provide the key.`,
       {
-        hint: 'Bring the other managers back, or unlock it there with docker swarm unlock, then try again. Or undo.',
+        hint: 'Bring the other managers back online or run docker swarm unlock on the server, then try again. Or undo the setup.',
       },
     )
   }
   try {
-    return await backInSwarm(context, machine, { key, withinMs: backMs })
+    return await waitForRejoin(context, machine, { key, timeoutMs: REJOIN_TIMEOUT_MS })
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'swarm.unlockKeyWrong') throw error
     throw new AppError(
       error.code,
-      `${name} is locked, and the key of this set-up's swarm does not open it: the key was changed, or it is another swarm.`,
-      { hint: 'Unlock it there with docker swarm unlock, then try again.', cause: error },
+      `${name} is locked and rejected this swarm's unlock key. Either the key was rotated or the server is in another swarm.`,
+      { hint: 'Run docker swarm unlock on the server, then try again.', cause: error },
     )
   }
 }

@@ -1,89 +1,91 @@
-// Who finds whom on the overlay network of a new swarm, and what is done where a way does not work.
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
 import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
 import {
-  checkedDraft,
-  playground,
-  ran,
-  stepOf,
-  type Playground,
-} from '../../../../testing/setup/programFixture.ts'
-import { readyText } from './verify.ts'
+  createCheckedDraft,
+  createSetupEnv,
+  runSetup,
+  findStep,
+  type SetupTestEnv,
+} from '../../../../testing/setup/appFixture.ts'
+import { describeReadiness } from './verify.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-let ground: Playground
+let env: SetupTestEnv
 beforeEach(async () => {
-  ground = await playground(4)
+  env = await createSetupEnv(4)
 })
-const machine = (name: string): FakeMachine => ground.machines.machine(name)
-/** Makes a swarm of all. @returns what its last step says */
-async function tested(options?: Parameters<Playground['start']>[0]): Promise<string> {
-  const program = await ground.start(options)
-  const id = await checkedDraft(program, ['m1', 'm2', 'm3', 'm4'], 3)
-  const { operation } = await ran(program, id)
-  return `${stepOf({ operation }, 'Test the network').detail} ${operation.error?.hint ?? ''}`.trim()
+const machine = (name: string): FakeMachine => env.machines.machine(name)
+/** Creates a swarm from all servers and returns the result text of the network test. */
+async function runNetworkTest(options?: Parameters<SetupTestEnv['start']>[0]): Promise<string> {
+  const app = await env.start(options)
+  const id = await createCheckedDraft(app, ['m1', 'm2', 'm3', 'm4'], 3)
+  const { operation } = await runSetup(app, id)
+  return `${findStep({ operation }, 'Test the network').detail} ${operation.error?.hint ?? ''}`.trim()
 }
 
-describe('the test of the network', () => {
-  it('waits for a node that the others find only later', async () => {
-    machine('m2').unheard = 1
-    expect(await tested({ gossipMs: 60_000 })).toBe(
-      'All 4 nodes are ready; 12 of 12 ways over the overlay work',
+describe('the network test', () => {
+  it('waits for a node that is discovered late', async () => {
+    machine('m2').overlayFailures = 1
+    expect(await runNetworkTest({ gossipMs: 60_000 })).toBe(
+      'All 4 nodes are ready; 12 of 12 overlay routes work',
     )
   })
 
-  it('starts an engine again that missed the others when it joined', async () => {
-    const lonely = machine('m3')
-    Object.assign(lonely, { lonely: true, shell: restartingShell(() => void (lonely.lonely = false)) })
-    expect(await tested()).toMatch(/12 of 12 .*engine of m3 was started again/)
+  it('restarts Docker on an isolated node', async () => {
+    const isolated = machine('m3')
+    Object.assign(isolated, {
+      isolated: true,
+      shell: restartingShell(() => void (isolated.isolated = false)),
+    })
+    expect(await runNetworkTest()).toMatch(/12 of 12 .*restarted Docker on m3/)
   })
 
-  it('says which engine to start where Swarmdeck may not', async () => {
-    machine('m3').lonely = true
-    expect(await tested()).toContain('Start Docker again on m3')
+  it('tells the user to restart Docker if Swarmdeck cannot', async () => {
+    machine('m3').isolated = true
+    expect(await runNetworkTest()).toContain('Restart Docker on m3')
   })
 
-  it('names the ways that do not work', async () => {
-    machine('m2').unheard = 9
-    expect(await tested()).toContain(
-      '3 of 12 ways over the overlay do not work: m2 to m1, m2 to m3, m2 to m4.',
+  it('lists the routes that fail', async () => {
+    machine('m2').overlayFailures = 9
+    expect(await runNetworkTest()).toContain(
+      '3 of 12 overlay routes do not work: m2 to m1, m2 to m3, m2 to m4.',
     )
   })
 
-  it('starts an engine again that lost its part in overlay networks, as often as that takes', async () => {
+  it('restarts Docker repeatedly until overlay networking works', async () => {
     const first = machine('m1')
     let starts = 0
     const shell = restartingShell(() => {
       starts += 1
-      first.peerless = starts < 2
+      first.lacksOverlays = starts < 2
     })
-    Object.assign(first, { peerless: true, shell })
-    expect(await tested()).toMatch(/; the engine of m1 was started again, since it made no/)
+    Object.assign(first, { lacksOverlays: true, shell })
+    expect(await runNetworkTest()).toMatch(/; restarted Docker on m1 because it could not create/)
     expect(starts).toBe(2)
   })
 
-  it('starts no engine of a swarm that is done, where its run is repeated', async () => {
-    const program = await ground.start()
-    const id = await checkedDraft(program, ['m1', 'm2', 'm3'], 3)
-    expect((await ran(program, id)).setup.state).toBe('done')
-    const told: string[] = []
+  it('does not restart Docker when a finished setup is run again', async () => {
+    const app = await env.start()
+    const id = await createCheckedDraft(app, ['m1', 'm2', 'm3'], 3)
+    expect((await runSetup(app, id)).setup.state).toBe('done')
+    const scripts: string[] = []
     const shell = async (script: string): Promise<string> => {
-      told.push(script)
+      scripts.push(script)
       return 'service sysv\n'
     }
-    Object.assign(machine('m3'), { lonely: true, shell })
-    expect((await ran(program, id)).operation.error?.hint).toMatch(/^Start Docker again on m3/)
-    expect(told).toEqual([])
+    Object.assign(machine('m3'), { isolated: true, shell })
+    expect((await runSetup(app, id)).operation.error?.hint).toMatch(/^Restart Docker on m3/)
+    expect(scripts).toEqual([])
   })
 })
 
 it('counts the nodes that are ready, and names those that are not', () => {
   const node = (hostname: string, state: 'ready' | 'down' = 'ready') => ({ hostname, state })
-  expect(readyText([node('a'), node('b')])).toBe('All 2 nodes are ready')
-  expect(readyText([node('a'), node('b', 'down')])).toBe('1 of 2 nodes are ready, b is not')
-  const away = ['b', 'c', 'd', 'e', 'f'].map((name) => node(name, 'down'))
-  expect(readyText([node('a'), ...away])).toBe('1 of 6 nodes are ready, b, c, d and 2 more are not')
+  expect(describeReadiness([node('a'), node('b')])).toBe('All 2 nodes are ready')
+  expect(describeReadiness([node('a'), node('b', 'down')])).toBe('1 of 2 nodes are ready (b is not)')
+  const down = ['b', 'c', 'd', 'e', 'f'].map((name) => node(name, 'down'))
+  expect(describeReadiness([node('a'), ...down])).toBe('1 of 6 nodes are ready (b, c, d and 2 more are not)')
 })

@@ -1,15 +1,15 @@
-// Reads Compose files and what they name from a folder of this machine. Nothing else in it is read, whoever asks.
+// Reads Compose files, and the files they reference, from a local folder. No caller can make it read other files.
 import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { preciseBytes } from '../../../../shared/text/units.ts'
-import { yamlInUtf16 } from '../../../../shared/text/utf16.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { expandPath, isInsideFolder, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { referredFiles } from './referredFiles.ts'
+import { findReferencedFiles } from './referencedFiles.ts'
 
 const composeNames = [
   'compose.yaml',
@@ -21,20 +21,20 @@ const composeNames = [
   'stack.yaml',
   'stack.yml',
 ]
-/** A file that may be asked for by name must look like a Compose file. */
-const composeLike = /\.(ya?ml)$/i
-const mostFileBytes = 5 * 1024 ** 2
-const mostBytes = 32 * 1024 ** 2
-const mostFiles = 400
-/** Of the Compose files that a repository has. */
-const mostChoices = 12
-/** What a bind mount shows is brought only where it could become configs: a swarm's config holds 1000 KiB at most. */
-const mostMountBytes = 1000 * 1024
-const mostMountFiles = 50
+/** Callers can request a file by name only if it looks like a Compose file. */
+const yamlExtension = /\.(ya?ml)$/i
+const MAX_FILE_BYTES = 5 * 1024 ** 2
+const MAX_TOTAL_BYTES = 32 * 1024 ** 2
+const MAX_FILES = 400
+const MAX_SUGGESTED_FILES = 12
+/** Bind-mounted files are imported only if they could become configs, which Swarm limits to 1000 KiB. */
+const MAX_MOUNT_BYTES = 1000 * 1024
+const MAX_MOUNT_FILES = 50
 
 /**
- * @param path a folder, or one Compose file in it @param root where nothing may lead out of; the folder itself where left out
- * Errors: `input.invalid` for what is not there, is no Compose file, leads out of the folder, or is too much.
+ * @param path a folder or a Compose file
+ * @param root no file outside this folder is read. Defaults to the stack's folder.
+ * Errors: `input.invalid` if the path is missing, is not a Compose file, escapes the root or exceeds a limit.
  */
 export async function readStackFolder(
   path: string,
@@ -42,92 +42,107 @@ export async function readStackFolder(
   root?: string,
   index = NO_GIT_INDEX,
 ): Promise<StackSource> {
-  const given = resolve(expandPath(path))
-  const kind = await stat(given).catch(() => null)
-  if (kind === null) throw refused(`There is no ${given} here.`, 'Enter the whole path of a folder or file.')
-  const isOneFile = kind.isFile()
-  if (isOneFile && !composeLike.test(given))
-    throw refused(`${basename(given)} is no Compose file.`, 'Choose a file that ends with .yml or .yaml.')
-  const folder = await realpath(isOneFile ? dirname(given) : given)
-  const reader = new Reader(folder, root === undefined ? folder : await realpath(root), index, signal)
+  const absolutePath = resolve(expandPath(path))
+  const stats = await stat(absolutePath).catch(() => null)
+  if (stats === null)
+    throw invalidPathError(`${absolutePath} does not exist.`, 'Enter the full path of a folder or file.')
+  const isOneFile = stats.isFile()
+  if (isOneFile && !yamlExtension.test(absolutePath))
+    throw invalidPathError(
+      `${basename(absolutePath)} is not a Compose file.`,
+      'Choose a file that ends with .yml or .yaml.',
+    )
+  const folder = await realpath(isOneFile ? dirname(absolutePath) : absolutePath)
+  const reader = new StackFileReader(
+    folder,
+    root === undefined ? folder : await realpath(root),
+    index,
+    signal,
+  )
   const compose = isOneFile
-    ? [basename(given)]
-    : await composeFilesIn(folder, root === undefined ? null : await realpath(root))
-  for (const each of compose) await reader.need(each)
-  await reader.may('.env', 'compose')
-  const waiting = [...compose]
+    ? [basename(absolutePath)]
+    : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
+  for (const each of compose) await reader.readRequired(each)
+  await reader.readOptional('.env', 'compose')
+  const queue = [...compose]
   const seen = new Set<string>()
-  for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     if (seen.has(next)) continue
     seen.add(next)
     const text = reader.textOf(next)
     if (text === null) continue
-    const below = next.includes('/') ? next.slice(0, next.lastIndexOf('/')) : ''
-    const { files, compose: more, mounts } = referredFiles(text)
-    for (const each of files) await reader.may(beside(below, each), 'file')
-    for (const each of mounts) await reader.may(beside(below, each), 'mount')
+    const directory = next.includes('/') ? next.slice(0, next.lastIndexOf('/')) : ''
+    const { files, compose: more, mounts } = findReferencedFiles(text)
+    for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
+    for (const each of mounts) await reader.readOptional(joinRelative(directory, each), 'mount')
     for (const each of more) {
-      const its = beside(below, each)
-      if (composeLike.test(its)) {
-        await reader.may(its, 'compose')
+      const includedPath = joinRelative(directory, each)
+      if (yamlExtension.test(includedPath)) {
+        await reader.readOptional(includedPath, 'compose')
         // An included file may have variables of its own.
-        await reader.may(beside(its, '../.env'), 'compose')
-        waiting.push(its)
+        await reader.readOptional(joinRelative(includedPath, '../.env'), 'compose')
+        queue.push(includedPath)
       }
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // A clone is gone in a moment.
+  // A clone is temporary, so its path is not recorded.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
-/** Where a main file of that name may have an override. */
 const overridesOf = (main: string): string[] =>
   /^(docker-)?compose\.ya?ml$/.test(main)
     ? ['.override.yaml', '.override.yml'].map((end) => main.replace(/\.ya?ml$/, end))
     : []
 
-/** The first of the usual names, with its override where there is one; else the only YAML file. @param root of a clone */
-async function composeFilesIn(folder: string, root: string | null): Promise<string[]> {
+/**
+ * Returns the first standard file name and its override file, or else the only YAML file.
+ * @param root the root of the clone, or null for a local folder
+ */
+async function findComposeFiles(folder: string, root: string | null): Promise<string[]> {
   const names = await readdir(folder).catch((cause: unknown) => {
-    throw refused(`The folder ${folder} cannot be read.`, 'Choose one that you may read.', cause)
+    throw invalidPathError(
+      `The folder ${folder} cannot be read.`,
+      'Check its permissions, or choose another folder.',
+      cause,
+    )
   })
   const main = composeNames.find((name) => names.includes(name))
   if (main !== undefined) {
     const override = overridesOf(main).find((name) => names.includes(name))
     return override === undefined ? [main] : [main, override]
   }
-  const yaml = names.filter((name) => composeLike.test(name))
+  const yaml = names.filter((name) => yamlExtension.test(name))
   if (yaml.length === 1 && yaml[0] !== undefined) return [yaml[0]]
-  if (root !== null) throw await notInClone(relativePosixPath(root, folder), root)
-  throw refused(
+  if (root !== null) throw await composeFileNotFoundError(relativePosixPath(root, folder), root)
+  throw invalidPathError(
     yaml.length === 0
       ? `There is no Compose file in ${folder}.`
-      : `Which file of ${folder} is meant? There are ${yaml.length}: ${yaml.slice(0, 5).join(', ')}.`,
-    'Enter the path of the file itself.',
+      : `${folder} contains ${yaml.length} YAML files: ${yaml.slice(0, 5).join(', ')}.`,
+    'Enter the path of the Compose file.',
   )
 }
 
-/** With the Compose files of the whole repository, to choose from: `details.choices`. */
-async function notInClone(below: string, root: string): Promise<AppError> {
+/** `details.choices` lists Compose files from the whole repository for the user to choose from. */
+async function composeFileNotFoundError(directory: string, root: string): Promise<AppError> {
   const all = await readdir(root, { recursive: true, withFileTypes: true })
   const yaml = all
-    .filter((each) => each.isFile() && composeLike.test(each.name))
+    .filter((each) => each.isFile() && yamlExtension.test(each.name))
     .map((each) => relativePosixPath(root, join(each.parentPath, each.name)))
     .filter((path) => !/(^|\/)(\.|node_modules\/)/.test(path))
     .toSorted((a, b) => a.split('/').length - b.split('/').length || a.localeCompare(b, 'en'))
-    .slice(0, mostFiles)
+    .slice(0, MAX_FILES)
   const texts = await Promise.all(yaml.map((path) => readTextFile(join(root, path))))
   const choices = yaml
     .filter((_, index) => /^["']?services["']?\s*:/m.test(texts[index] ?? ''))
-    .slice(0, mostChoices)
-  const where = below === '' ? 'at the root of the repository' : `in ${below} of the repository`
+    .slice(0, MAX_SUGGESTED_FILES)
+  const where = directory === '' ? 'at the root of the repository' : `in ${directory} of the repository`
   if (choices.length === 0)
-    return refused(
-      `There is no Compose file ${where}, nor in its other folders.`,
+    return invalidPathError(
+      `There is no Compose file ${where} or in any other folder.`,
       'Check the branch and the path.',
     )
-  const message = `Which Compose file is meant? There is no single one ${where}, but: ${choices.join(', ')}.`
+  const message = `There is no default Compose file ${where}. Choose one of: ${choices.join(', ')}.`
   return new AppError('input.invalid', message, {
     hint: 'Enter its path in the repository.',
     field: 'path',
@@ -135,8 +150,8 @@ async function notInClone(below: string, root: string): Promise<AppError> {
   })
 }
 
-/** Owns what was read so far, and the limits of it. */
-class Reader {
+/** Collects files and enforces the size limits. */
+class StackFileReader {
   readonly #folder: string
   readonly #root: string
   readonly #index: GitIndex
@@ -160,67 +175,75 @@ class Reader {
     return file === undefined || file.encoding !== 'utf8' ? null : file.text
   }
 
-  async need(path: string): Promise<void> {
-    await this.may(path, 'compose')
+  async readRequired(path: string): Promise<void> {
+    await this.readOptional(path, 'compose')
     if (!this.#files.has(path))
-      throw refused(`${path} in ${this.#folder} cannot be read.`, 'Choose a file that you may read.')
+      throw invalidPathError(
+        `${path} in ${this.#folder} cannot be read.`,
+        'Check its permissions, or choose another file.',
+      )
   }
 
   /**
-   * What is not there is left out, and so is what leads out of the folder: loading says where it is missed. `compose`: loading
-   * could not tell all that is missed with it, so that is refused. `mount`: may be a folder, and is left out where large.
+   * Skips files that are missing or outside the root, which the Compose loader reports later. A `compose` file
+   * outside the root is an error, because the loader could not report everything that depends on it.
+   * A `mount` may be a folder, and is skipped if it is large.
    */
-  async may(path: string, as: 'compose' | 'file' | 'mount'): Promise<void> {
+  async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
     if (this.#files.has(path)) return
     const full = await resolveLinks(join(this.#folder, path), this.#index)
     if (full === null) return
     if (!isInsideFolder(this.#root, full)) {
-      if (as !== 'compose') return
-      throw refused(
-        `${path} leads out of ${this.#root}.`,
-        'Only files of the folder itself are read: put a copy there, and change the path where it is named.',
+      if (role !== 'compose') return
+      throw invalidPathError(
+        `${path} points outside ${this.#root}.`,
+        'Only files inside the folder are read. Copy the file there and update the path that refers to it.',
       )
     }
-    const kind = await stat(full)
-    if (kind.isDirectory()) {
-      if (as === 'mount') await this.#mounted(path, full)
+    const stats = await stat(full)
+    if (stats.isDirectory()) {
+      if (role === 'mount') await this.#readMountedFolder(path, full)
       return
     }
-    if (!kind.isFile()) return
-    if (as === 'mount' && kind.size > mostMountBytes) return
-    if (kind.size > mostFileBytes)
-      throw refused(`${path} is larger than ${preciseBytes(mostFileBytes)}.`, tooMuchHint)
+    if (!stats.isFile()) return
+    if (role === 'mount' && stats.size > MAX_MOUNT_BYTES) return
+    if (stats.size > MAX_FILE_BYTES)
+      throw invalidPathError(`${path} is larger than ${formatPreciseBytes(MAX_FILE_BYTES)}.`, tooLargeHint)
     await this.#read(path, full)
   }
 
-  async #mounted(path: string, full: string): Promise<void> {
+  async #readMountedFolder(path: string, full: string): Promise<void> {
     const all = await readdir(full, { recursive: true, withFileTypes: true }).catch(() => [])
     const found = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
     const files = found.filter(
       (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
     )
-    if (files.length > mostMountFiles || found.length > 10 * mostMountFiles) return
+    if (files.length > MAX_MOUNT_FILES || found.length > 10 * MAX_MOUNT_FILES) return
     const sizes = await Promise.all(
       files.map(async (each) => (await stat(join(each.parentPath, each.name))).size),
     )
-    if (sizes.reduce((sum, size) => sum + size, 0) > mostMountBytes) return
+    if (sizes.reduce((sum, size) => sum + size, 0) > MAX_MOUNT_BYTES) return
     for (const each of files) {
       const inside = relativePosixPath(full, join(each.parentPath, each.name))
-      await this.may(path === '' ? inside : `${path.replace(/\/$/, '')}/${inside}`, 'file')
+      await this.readOptional(path === '' ? inside : `${path.replace(/\/$/, '')}/${inside}`, 'file')
     }
   }
 
   async #read(path: string, full: string): Promise<void> {
     const file = await open(full, 'r').catch((cause: unknown) => {
-      throw refused(`${path} in ${this.#folder} cannot be read.`, 'Choose files that you may read.', cause)
+      throw invalidPathError(`${path} in ${this.#folder} cannot be read.`, 'Check its permissions.', cause)
     })
     try {
       const bytes = await file.readFile()
       this.#bytes += bytes.length
-      if (this.#bytes > mostBytes)
-        throw refused(`The files hold more than ${preciseBytes(mostBytes)}.`, tooMuchHint)
-      if (this.#files.size >= mostFiles) throw refused(`There are more than ${mostFiles} files.`, tooMuchHint)
+      if (this.#bytes > MAX_TOTAL_BYTES)
+        throw invalidPathError(
+          `The files total more than ${formatPreciseBytes(MAX_TOTAL_BYTES)}.`,
+          tooLargeHint,
+        )
+      if (this.#files.size >= MAX_FILES)
+        throw invalidPathError(`There are more than ${MAX_FILES} files.`, tooLargeHint)
       this.#files.set(path, stackFileOf(path, bytes))
     } finally {
       await file.close()
@@ -228,9 +251,9 @@ class Reader {
   }
 }
 
-/** As text where it is UTF-8, or a stack file in UTF-16; else in base64. */
+/** UTF-8 files and UTF-16 stack files become text. Anything else is encoded as base64. */
 export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
-  const utf16 = yamlInUtf16(path, bytes)
+  const utf16 = decodeUtf16Yaml(path, bytes)
   if (utf16 !== null) return { path, text: utf16, encoding: 'utf8' }
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const text = buffer.toString('utf8')
@@ -240,9 +263,9 @@ export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
     : { path, text: buffer.toString('base64'), encoding: 'base64' }
 }
 
-/** `../x` stays as it is: whether it leads out is seen from where it ends. */
-function beside(below: string, path: string): string {
-  const parts = below === '' ? [] : below.split('/')
+/** Keeps a leading `..`, because escapes are checked later on the resolved path. */
+function joinRelative(directory: string, path: string): string {
+  const parts = directory === '' ? [] : directory.split('/')
   for (const part of path.split('/')) {
     if (part === '' || part === '.') continue
     if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
@@ -251,6 +274,6 @@ function beside(below: string, path: string): string {
   return parts.join('/')
 }
 
-const tooMuchHint = 'Choose a folder that holds one stack only, or a single Compose file.'
-const refused = (message: string, hint: string, cause?: unknown): AppError =>
+const tooLargeHint = 'Choose a folder that contains only one stack, or a single Compose file.'
+const invalidPathError = (message: string, hint: string, cause?: unknown): AppError =>
   new AppError('input.invalid', message, { hint, field: 'path', cause })

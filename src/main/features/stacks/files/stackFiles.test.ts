@@ -1,4 +1,3 @@
-// Importing stack files: what is brought along, what is refused, and that a clone leaves nothing behind.
 import { execFileSync } from 'node:child_process'
 import {
   chmodSync,
@@ -16,10 +15,16 @@ import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { isWindows } from '../../../../testing/platform/platformFixture.ts'
-import { commitIn, newestCommit, newestCommits, refsOf, withClone } from '../../../core/git/cloneGit.ts'
+import {
+  getHeadCommit,
+  getLatestCommit,
+  listRecentCommits,
+  listRefs,
+  withClone,
+} from '../../../core/git/cloneGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
-/** Others clone at the same time: what they leave there is not ours. */
+/** A private temporary folder, because other test files clone at the same time. */
 const temporary = mkdtempSync(join(tmpdir(), 'stack-files-'))
 beforeEach(() => void vi.stubEnv('TMPDIR', temporary))
 afterAll(() => {
@@ -27,13 +32,13 @@ afterAll(() => {
   rmSync(temporary, { recursive: true, force: true })
 })
 
-const made: string[] = []
-afterEach(() => made.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
+const folders: string[] = []
+afterEach(() => folders.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
 const { signal } = new AbortController()
 
 function folderWith(files: Readonly<Record<string, string | Buffer>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'stack-files-'))
-  made.push(folder)
+  folders.push(folder)
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true })
     writeFileSync(join(folder, path), content)
@@ -68,8 +73,8 @@ secrets:
 const paths = (source: { files: readonly { path: string }[] }): string[] =>
   source.files.map(({ path }) => path).sort()
 
-describe('a folder', () => {
-  it('brings the Compose files, what they name, and nothing else', async () => {
+describe('importing a folder', () => {
+  it('reads only the Compose files and the files they reference', async () => {
     const source = await readStackFolder(folderWith(shop), signal)
     expect(source.compose).toEqual(['docker-compose.yml', 'docker-compose.override.yml'])
     expect(paths(source)).toEqual([
@@ -90,22 +95,22 @@ describe('a folder', () => {
     })
   })
 
-  it('that a service mounts itself brings what lies in it, once and without its history', async () => {
+  it('reads a stack folder that is itself mounted, without duplicates or .git', async () => {
     const text = 'services: {web: {image: nginx, volumes: [".:/srv:ro"]}}\n'
     const files = { 'compose.yaml': text, 'index.html': 'hello', '.git/HEAD': 'x' }
     expect(paths(await readStackFolder(folderWith(files), signal))).toEqual(['compose.yaml', 'index.html'])
   })
 
-  it('may be one file of several, under any name that ends like YAML', async () => {
+  it('accepts the path of any YAML file, and does not guess between several', async () => {
     const folder = folderWith({ 'one.yml': 'services: {}', 'two.yaml': 'services: {}' })
     expect(await readStackFolder(join(folder, 'two.yaml'), signal)).toMatchObject({ compose: ['two.yaml'] })
-    await expect(readStackFolder(folder, signal)).rejects.toThrow('There are 2: one.yml, two.yaml.')
+    await expect(readStackFolder(folder, signal)).rejects.toThrow('contains 2 YAML files: one.yml, two.yaml.')
   })
 
   it.each([
-    ['a file that is no YAML', { id_rsa: 'x' }, 'id_rsa', 'id_rsa is no Compose file.'],
+    ['a file that is not YAML', { id_rsa: 'x' }, 'id_rsa', 'id_rsa is not a Compose file.'],
     ['a folder without a Compose file', { 'a.txt': 'x' }, '', 'There is no Compose file in'],
-    ['what is not there', {}, 'gone', 'There is no'],
+    ['a missing path', {}, 'gone', 'does not exist'],
   ])('refuses %s', async (_, files, path, words) => {
     await expect(readStackFolder(join(folderWith(files), path), signal)).rejects.toMatchObject({
       code: 'input.invalid',
@@ -113,7 +118,7 @@ describe('a folder', () => {
     })
   })
 
-  it('follows no path and no link that leads out of it', async () => {
+  it('does not follow paths or symbolic links out of the folder', async () => {
     const folder = folderWith({
       'in/compose.yaml': `services: { web: { image: x, env_file: ../.env } }
 secrets: { s: { file: ./link } }
@@ -126,25 +131,25 @@ secrets: { s: { file: ./link } }
     expect(paths(source)).toEqual(['compose.yaml'])
     expect(loadStack(source).problems).toMatchObject([
       {
-        message: 'The file ../.env is not here.',
-        hint: 'It lies outside of the stack’s folder: add it beside the stack file and change its path here, or remove it from env_file.',
+        message: 'The file ../.env was not found.',
+        hint: 'The file is outside the stack’s folder. Add it next to the stack file and update this path, or remove it from env_file.',
         place: { file: 'compose.yaml', line: 1 },
       },
-      { message: 'The file ./link is not here.', place: { file: 'compose.yaml', line: 2 } },
+      { message: 'The file ./link was not found.', place: { file: 'compose.yaml', line: 2 } },
     ])
   })
 
   it.each([
     ['a Compose file', 'compose.yaml', {}],
-    ['one that it includes', 'more.yml', { 'compose.yaml': 'include: [more.yml]\n' }],
+    ['an included file', 'more.yml', { 'compose.yaml': 'include: [more.yml]\n' }],
     ['its .env', '.env', { 'compose.yaml': 'services: {}\n' }],
-  ])('refuses %s that is a link to another place', async (_, name, files) => {
+  ])('rejects %s that links outside the folder', async (_, name, files) => {
     const folder = folderWith(files)
     symlinkSync('/etc/hostname', join(folder, name))
-    await expect(readStackFolder(folder, signal)).rejects.toThrow(`${name} leads out of`)
+    await expect(readStackFolder(folder, signal)).rejects.toThrow(`${name} points outside`)
   })
 
-  it('refuses what is huge', async () => {
+  it('rejects an oversized file', async () => {
     const folder = folderWith({
       'compose.yaml': 'configs: {c: {file: ./c}}\n',
       c: Buffer.alloc(6 * 1024 * 1024),
@@ -153,7 +158,7 @@ secrets: { s: { file: ./link } }
   })
 })
 
-describe('a Git repository', () => {
+describe('importing a Git repository', () => {
   const git = (folder: string, ...words: string[]): string =>
     execFileSync(
       'git',
@@ -172,7 +177,7 @@ describe('a Git repository', () => {
   const read = (url: string, ref = '', path = '') =>
     withClone({ url, ref, path }, { env }, signal, (at, root) => readStackFolder(at, signal, root))
 
-  it('is cloned, read and removed; a branch, a tag, a commit and a folder may be named', async () => {
+  it('reads a branch, tag, commit or subfolder, and removes the clone', async () => {
     const before = clones()
     const folder = repository()
     const commit = git(folder, 'rev-parse', 'HEAD')
@@ -189,45 +194,47 @@ describe('a Git repository', () => {
     expect(clones()).toEqual(before)
   })
 
-  it('may be a folder without Git: the same files are the same commit', async () => {
+  it('gives a folder without Git the same commit while its files are unchanged', async () => {
     const folder = folderWith({ 'compose.yaml': 'services: {a: {image: x}}\n', 'node_modules/big.js': '' })
-    const look = () =>
+    const readClone = () =>
       withClone({ url: folder, ref: '', path: '' }, { env }, signal, async (at, root) => ({
         names: readdirSync(at),
-        ...(await commitIn(root, { env }, signal)),
+        ...(await getHeadCommit(root, { env }, signal)),
       }))
-    const first = await look()
+    const first = await readClone()
     expect(first.names.toSorted()).toEqual(['.git', 'compose.yaml'])
-    expect((await look()).commit).toBe(first.commit)
+    expect((await readClone()).commit).toBe(first.commit)
     writeFileSync(join(folder, 'compose.yaml'), 'services: {a: {image: y}}\n')
-    expect((await look()).commit).not.toBe(first.commit)
+    expect((await readClone()).commit).not.toBe(first.commit)
     expect(readdirSync(folder).toSorted()).toEqual(['compose.yaml', 'node_modules'])
-    await expect(newestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow('without Git')
+    await expect(getLatestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow(
+      'is not a Git repository',
+    )
   })
 
-  it('tells its newest commit without a clone: of the default branch, a branch, or an annotated tag', async () => {
+  it('finds the head of the default branch, a branch or an annotated tag without cloning', async () => {
     const folder = repository()
     const first = git(folder, 'rev-parse', 'HEAD')
     git(folder, 'tag', '-a', 'v1', '-m', 'one')
     git(folder, 'checkout', '-qb', 'next')
     git(folder, 'commit', '-q', '--allow-empty', '-m', 'two')
     const second = git(folder, 'rev-parse', 'HEAD')
-    const of = (ref: string): Promise<string> => newestCommit({ url: folder, ref }, { env }, signal)
-    expect(await Promise.all(['', 'next', 'v1'].map(of))).toEqual([second, second, first])
-    await expect(of('gone')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
-    const history = await newestCommits({ url: folder, ref: 'next' }, { env }, signal)
+    const headOf = (ref: string): Promise<string> => getLatestCommit({ url: folder, ref }, { env }, signal)
+    expect(await Promise.all(['', 'next', 'v1'].map(headOf))).toEqual([second, second, first])
+    await expect(headOf('gone')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
+    const history = await listRecentCommits({ url: folder, ref: 'next' }, { env }, signal)
     expect(history.map(({ commit, subject }) => [commit, subject])).toEqual([
       [second, 'two'],
       [first, 'one'],
     ])
-    expect(await refsOf(folder, { env }, signal)).toMatchObject({
+    expect(await listRefs(folder, { env }, signal)).toMatchObject({
       head: 'next',
       branches: ['main', 'next'],
       tags: ['v1'],
     })
   })
 
-  it('is read with the login that is kept for its server', async () => {
+  it('uses the credentials stored for the Git server', async () => {
     const commit = 'a'.repeat(40)
     const server = createServer(({ headers, url }, response) => {
       const isKnown = headers.authorization === `Basic ${Buffer.from('mia:token').toString('base64')}`
@@ -238,10 +245,10 @@ describe('a Git repository', () => {
     const address = server.address()
     const origin = `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`
     const readWith = (login: string | null): Promise<string> =>
-      newestCommit({ url: `${origin}/shop.git`, ref: 'main' }, { env, gitLogin: () => login }, signal)
+      getLatestCommit({ url: `${origin}/shop.git`, ref: 'main' }, { env, gitLogin: () => login }, signal)
     try {
       await expect(readWith(null)).rejects.toMatchObject({ code: 'git.loginNeeded', field: 'url' })
-      await expect(readWith('mia:old')).rejects.toThrow('refuses the login')
+      await expect(readWith('mia:old')).rejects.toThrow('rejected the saved credentials')
       expect(await readWith('mia:token')).toBe(commit)
     } finally {
       server.close()
@@ -249,7 +256,7 @@ describe('a Git repository', () => {
   })
 
   describe.skipIf(isWindows)('over SSH', () => {
-    /** git's configuration names an ssh that does what `script` says. */
+    /** Creates a home folder whose Git configuration runs `script` as ssh. */
     const home = (script: string): string => {
       const folder = folderWith({ ssh: `#!/bin/sh\n${script}\n` })
       chmodSync(join(folder, 'ssh'), 0o755)
@@ -260,14 +267,14 @@ describe('a Git repository', () => {
       return folder
     }
     const newest = (HOME: string, path = '/shop.git'): Promise<string> =>
-      newestCommit({ url: `git@git.lab:${path}`, ref: '' }, { env: { ...env, HOME } }, signal)
+      getLatestCommit({ url: `git@git.lab:${path}`, ref: '' }, { env: { ...env, HOME } }, signal)
 
-    it('takes the command that git is set to use, which asks nothing', async () => {
+    it('runs the configured SSH command in batch mode', async () => {
       const folder = repository()
-      const asked = join(folder, 'asked')
-      const ssh = home(`echo "$*" > ${asked}\nfor last; do :; done\neval "$last"`)
+      const argsFile = join(folder, 'asked')
+      const ssh = home(`echo "$*" > ${argsFile}\nfor last; do :; done\neval "$last"`)
       expect(await newest(ssh, folder)).toBe(git(folder, 'rev-parse', 'HEAD'))
-      expect(readFileSync(asked, 'utf8')).toMatch(/^-i deploy_key -o BatchMode=yes .*git@git.lab/)
+      expect(readFileSync(argsFile, 'utf8')).toMatch(/^-i deploy_key -o BatchMode=yes .*git@git.lab/)
     })
 
     it.each([
@@ -286,17 +293,17 @@ describe('a Git repository', () => {
         'git@git.lab: Permission denied (publickey)',
         'ssh-add',
       ],
-      ['remote: ERROR: No such project.\nremote:', 'No such project', 'may read the repository'],
-    ])('says what ssh says, and what helps: %s', async (said, message, hint) => {
-      const refused = newest(home(`cat >&2 <<'END'\n${said}\nEND\nexit 255`))
-      await expect(refused).rejects.toMatchObject({
+      ['remote: ERROR: No such project.\nremote:', 'No such project', 'has read access to the repository'],
+    ])('reports the SSH error with a hint: %s', async (stderr, message, hint) => {
+      const result = newest(home(`cat >&2 <<'END'\n${stderr}\nEND\nexit 255`))
+      await expect(result).rejects.toMatchObject({
         message: `git@git.lab:/shop.git could not be read: ${message}.`,
         hint: expect.stringContaining(hint),
       })
     })
   })
 
-  it('leaves nothing where it fails, and says why without the password in its address', async () => {
+  it('cleans up after a failure, and keeps the URL’s password out of the error', async () => {
     const before = clones()
     await expect(read('/nowhere/at/all')).rejects.toMatchObject({
       code: 'git.failed',
@@ -307,9 +314,9 @@ describe('a Git repository', () => {
       message: expect.stringMatching(/no-such-branch/),
     })
     await expect(read(repository(), '', '../..')).rejects.toMatchObject({ code: 'input.invalid' })
-    const wrong = await read('https://me:hunter2@127.0.0.1:1/x.git').catch((error: unknown) => error)
-    expect(wrong).toMatchObject({ code: 'git.failed' })
-    expect(JSON.stringify(wrong) + String(wrong)).not.toContain('hunter2')
+    const failure = await read('https://me:hunter2@127.0.0.1:1/x.git').catch((error: unknown) => error)
+    expect(failure).toMatchObject({ code: 'git.failed' })
+    expect(JSON.stringify(failure) + String(failure)).not.toContain('hunter2')
     expect(clones()).toEqual(before)
   })
 
@@ -325,17 +332,17 @@ describe('a Git repository', () => {
     await expect(read(url)).rejects.toMatchObject({ code: 'git.failed', field: 'url' })
   })
 
-  it('refuses a branch that is an option', async () => {
+  it('rejects a branch name that looks like a command-line option', async () => {
     await expect(read('/x', '--upload-pack=x')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
   })
 
-  it('says so where there is no git', async () => {
+  it('reports that Git is not installed', async () => {
     await expect(
       withClone({ url: '/x', ref: '', path: '' }, { env: { PATH: '/nowhere' } }, signal, async () => null),
     ).rejects.toMatchObject({ code: 'git.missing' })
   })
 
-  it('without a Compose file at its root names those that it has', async () => {
+  it('lists the Compose files if the root has no default file', async () => {
     const folder = folderWith({
       'deploy/compose.yml': 'services: {a: {image: x}}\n',
       'deploy/values.yml': 'image: x\n',
@@ -347,12 +354,12 @@ describe('a Git repository', () => {
     git(folder, 'commit', '-qm', 'one')
     const choices = ['compose.test.yaml', 'other.yaml', 'deploy/compose.yml']
     await expect(read(folder)).rejects.toMatchObject({
-      message: `Which Compose file is meant? There is no single one at the root of the repository, but: ${choices.join(', ')}.`,
+      message: `There is no default Compose file at the root of the repository. Choose one of: ${choices.join(', ')}.`,
       details: { choices },
     })
   })
 
-  it('a link in the repository leads nowhere', async () => {
+  it('does not follow a symbolic link out of the repository', async () => {
     const folder = folderWith({ 'compose.yaml': 'secrets: {s: {file: link}}\n' })
     symlinkSync('/etc/passwd', join(folder, 'link'))
     git(folder, 'init', '-q')

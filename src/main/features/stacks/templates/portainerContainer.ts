@@ -1,4 +1,4 @@
-// A single container of a Portainer catalogue, as a compose file with one service.
+// Converts a Portainer container template to a Compose file with one service.
 import { stringify } from 'yaml'
 import { z } from 'zod'
 import { templateField, type TemplateField } from '../../../../shared/model/template.ts'
@@ -17,26 +17,26 @@ const container = z.object({
   labels: z.array(z.object({ name: z.string(), value: z.coerce.string() })).nullish(),
 })
 
-/** Every node has these. Other folders become volumes: a swarm does not create a folder that is missing. */
-const isOfSystem = (path: string): boolean =>
+/** These paths exist on every node. Other bind mounts become volumes, because Swarm does not create folders. */
+const isSystemPath = (path: string): boolean =>
   /^\/(?:$|(?:dev|proc|sys|run|lib|var\/(?:run|log|lib\/docker))(?:\/|$)|etc\/(?:localtime|timezone)$)/.test(
     path,
   )
-const literal = (text: string): string => text.replaceAll('$', '$$$$')
+const escapeDollars = (text: string): string => text.replaceAll('$', '$$$$')
 
 /**
- * @param variables names of those that the container gets
- * @returns the file, and a field for each published port. Throws an Error that says what is wrong with the entry.
+ * Returns the Compose file and a form field for each published port. Throws if the entry is invalid.
+ * @param variables names of the container's environment variables
  */
-export function containerStack(
-  given: unknown,
+export function containerToCompose(
+  entry: unknown,
   variables: readonly string[],
 ): { readonly compose: string; readonly ports: readonly TemplateField[] } {
-  const { image, registry, command, hostname, network, privileged, ...lists } = container.parse(given)
+  const { image, registry, command, hostname, network, privileged, ...lists } = container.parse(entry)
   const fields = new Map<string, TemplateField>()
   const ports = (lists.ports ?? []).map((text) => {
     const [, published, target, protocol = ''] = /^(?:(\d*):)?(\d+)(\/\w+)?$/.exec(text.trim()) ?? []
-    // Ranges, and what else the stack's own check explains.
+    // Pass ranges and other forms through. Stack validation reports any that are invalid.
     if (target === undefined) return text
     const name = `PUBLISHED_${target}`
     const value = published || String(Number(target) < 1024 ? 8000 + Number(target) : target)
@@ -50,22 +50,22 @@ export function containerStack(
         .toLowerCase()
         .match(/[a-z0-9]+/g)
         ?.join('-') ?? 'data'
-    const source = bind && isOfSystem(bind) ? bind : name
+    const source = bind && isSystemPath(bind) ? bind : name
     if (source === name) volumes[name] = {}
-    return literal(`${source}:${path}${readonly === true ? ':ro' : ''}`)
+    return escapeDollars(`${source}:${path}${readonly === true ? ':ro' : ''}`)
   })
-  const labels = (lists.labels ?? []).map(({ name, value }) => literal(`${name}=${value}`))
-  const some = <Item>(items: readonly Item[]) => (items.length === 0 ? undefined : items)
+  const labels = (lists.labels ?? []).map(({ name, value }) => escapeDollars(`${name}=${value}`))
+  const omitIfEmpty = <Item>(items: readonly Item[]) => (items.length === 0 ? undefined : items)
   const app = {
     image: registry ? `${registry}/${image}` : image,
-    command: command ? literal(command) : undefined,
+    command: command ? escapeDollars(command) : undefined,
     hostname: hostname || undefined,
     network_mode: network === 'host' ? network : undefined,
     privileged: privileged || undefined,
-    environment: some(variables.map((name) => `${name}=\${${variableOf(name)}}`)),
-    labels: some(labels),
-    ports: some(ports),
-    volumes: some(mounts),
+    environment: omitIfEmpty(variables.map((name) => `${name}=\${${toVariableName(name)}}`)),
+    labels: omitIfEmpty(labels),
+    ports: omitIfEmpty(ports),
+    volumes: omitIfEmpty(mounts),
   }
   return {
     compose: stringify({
@@ -76,5 +76,5 @@ export function containerStack(
   }
 }
 
-/** The variable of the compose file that holds a container's own, whose name may have dots. */
-export const variableOf = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')
+/** A container's environment variable may contain dots, but a Compose variable cannot. */
+export const toVariableName = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')

@@ -1,44 +1,44 @@
-// What a template is, in whatever form it was written: what the page shows of it, and the files that it makes of answers.
+// The common interface of built-in, Dokploy and Portainer templates.
 import { createHash } from 'node:crypto'
 import { parse } from 'yaml'
 import { z } from 'zod'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { FirstVisit, TemplateAnswers, TemplateEntry } from '../../../../shared/model/template.ts'
 
-/** Where a program is reached. */
+/** A web endpoint of the app. */
 export interface Site {
   readonly service: string
-  /** In the container. */
+  /** The container port. */
   readonly port: number
-  /** Only requests beneath it; empty: all. */
+  /** A path prefix, or empty for all requests. */
   readonly path: string
-  /** Empty: a published port only. */
+  /** Empty if the site has only a published port. */
   readonly domain: string
-  /** Null: by its domain only. */
+  /** Null if the site has only a domain. */
   readonly published: number | null
 }
 
-export interface Made {
+export interface RenderedTemplate {
   readonly source: StackSource
   readonly sites: readonly Site[]
 }
 
-export interface Wish {
+export interface RenderOptions {
   readonly answers: TemplateAnswers
-  /** Values of an earlier version of the stack: they are not generated again. */
-  readonly earlier: Readonly<Record<string, string>>
-  /** Of a node, for links to published ports. */
+  /** Values from the stack's last deploy, which are reused instead of generated. */
+  readonly previousValues: Readonly<Record<string, string>>
+  /** A node's address, for links to published ports. */
   readonly address: string
-  /** The next port that nothing publishes. */
+  /** Returns the next unpublished port. */
   readonly freePort: (from: number) => number
 }
 
-/** What a stack remembers of its template. */
+/** The template details that are stored with a stack. */
 export type Origin = NonNullable<StackSource['template']>
 
 export interface Template {
   readonly entry: TemplateEntry
-  /** Changes with all that the template says. */
+  /** A hash of the template's content, used to detect updates. */
   readonly digest: string
   /** Left out of the list of templates. */
   readonly isHidden?: boolean
@@ -46,12 +46,15 @@ export interface Template {
   readonly firstVisitOf?: (origin: Origin) => FirstVisit
   /** The service and container port of its page. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
-  /** Errors: `git.*`, `input.invalid` where its files are elsewhere and cannot be read. */
-  readonly make: (wish: Wish, signal: AbortSignal) => Made | Promise<Made>
+  /** Errors: `git.*` or `input.invalid` if the template's repository cannot be read. */
+  readonly render: (
+    options: RenderOptions,
+    signal: AbortSignal,
+  ) => RenderedTemplate | Promise<RenderedTemplate>
 }
 
-export const digestOf = (...parts: readonly unknown[]): string =>
-  createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16)
+export const digestOf = (...values: readonly unknown[]): string =>
+  createHash('sha256').update(JSON.stringify(values)).digest('hex').slice(0, 16)
 
 const composeFile = z.object({
   services: z.record(z.string(), z.unknown()),
@@ -63,25 +66,29 @@ const mount = z.union([
   z.string().transform((text) => text.split(':')[0] ?? ''),
   z.object({ source: z.string() }).transform(({ source }) => source),
 ])
-const mountsOf = z.object({ volumes: z.array(mount.catch('')) }).catch({ volumes: [] })
+const serviceMounts = z.object({ volumes: z.array(mount.catch('')) }).catch({ volumes: [] })
 
 /**
- * What a compose file tells of a template. Throws where it is none.
- * @param becomesVolume whether the source of a mount holds data, though it names no volume
+ * Throws if the text is not a Compose file.
+ * @param becomesVolume whether a bind mount with this source will be converted to a volume
  */
-export function toldBy(
+export function summarizeCompose(
   compose: string,
   becomesVolume: (source: string) => boolean = () => false,
 ): Pick<TemplateEntry, 'place' | 'creates'> & { readonly secretFiles: ReadonlyMap<string, string> } {
   const { services, volumes, secrets } = composeFile.parse(parse(compose, { merge: true }))
   const folders = Object.values(services).flatMap((service) =>
-    mountsOf.parse(service).volumes.filter(becomesVolume),
+    serviceMounts.parse(service).volumes.filter(becomesVolume),
   )
-  const kept = Object.keys(volumes ?? {}).length + new Set(folders).size
+  const volumeCount = Object.keys(volumes ?? {}).length + new Set(folders).size
   return {
-    // Who talks to the engine of a swarm does so on a manager.
-    place: kept === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
-    creates: { services: Object.keys(services), volumes: kept, secrets: Object.keys(secrets ?? {}).length },
+    // A service that mounts the Docker socket needs a manager to use the Swarm API.
+    place: volumeCount === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
+    creates: {
+      services: Object.keys(services),
+      volumes: volumeCount,
+      secrets: Object.keys(secrets ?? {}).length,
+    },
     secretFiles: new Map(
       Object.entries(secrets ?? {}).flatMap(([name, { file }]) =>
         file === undefined ? [] : [[name, file.replace(/^\.\//, '')]],

@@ -1,12 +1,12 @@
-// The short-lived global jobs of a share's test: made, looked at, their output read, removed.
+// Creates, polls and removes the temporary global jobs that test a share.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { askStream } from '../../../core/docker/ask.ts'
-import { list, listOf, parseRecord, text } from '../../../core/docker/fields.ts'
+import { requestStream } from '../../../core/docker/readRequests.ts'
+import { list, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 
-/** Services, containers and volumes of a test bear it, so that what a cut test left is found. Its value is the test's id. */
+/** Set to the test's ID on its services, containers and volumes, so that leftovers can be found after a crash. */
 export const testLabel = 'swarmdeck.share-test'
 
 const created = z.object({ ID: z.string() })
@@ -36,9 +36,9 @@ export interface TestJob {
   readonly testId: string
   readonly image: string
   readonly script: string
-  /** Nodes that are left out, by id. */
-  readonly without: readonly string[]
-  /** A volume of this name with these options at this path; without it the container is in the node's own network. */
+  /** Node IDs. */
+  readonly excludedNodes: readonly string[]
+  /** If null, the container mounts nothing and uses the host network. */
   readonly volume: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
@@ -48,7 +48,7 @@ export interface TestJob {
   readonly registryAuth: string | null
 }
 
-/** POST /services/create in mode global-job (API 1.41), never started a second time. @returns its id */
+/** Creates a global job (API 1.41) without restarts, and returns its ID. */
 export async function createJob(engine: Engine, job: TestJob, signal: AbortSignal): Promise<string> {
   const { volume } = job
   const labels = { [testLabel]: job.testId }
@@ -72,7 +72,7 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
                   Target: volume.target,
                   ReadOnly: volume.readOnly,
                   VolumeOptions: {
-                    // What the image has at that path must not be copied into the share.
+                    // Prevent Docker from copying the image's files into the share.
                     NoCopy: true,
                     Labels: labels,
                     DriverConfig: { Name: 'local', Options: volume.options },
@@ -82,37 +82,41 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
             }),
       },
       RestartPolicy: { Condition: 'none' },
-      // One whose output can be read, whatever the nodes' usual one is.
+      // The node's default log driver may not support reading logs.
       LogDriver: { Name: 'json-file' },
-      Placement: { Constraints: job.without.map((id) => `node.id!=${id}`) },
+      Placement: { Constraints: job.excludedNodes.map((id) => `node.id!=${id}`) },
       ...(volume === null ? { Networks: [{ Target: 'host' }] } : {}),
     },
     Mode: { GlobalJob: {} },
   }
-  const answer = await engineRequest(
+  const response = await engineRequest(
     engine,
     {
       method: 'POST',
       path: '/services/create',
       body,
       registryAuth: job.registryAuth ?? undefined,
-      about: 'the share’s test',
+      about: 'the share test',
     },
     signal,
   )
-  return parseRecord(created, answer, 'the share’s test').ID
+  return parseRecord(created, response, 'the share test').ID
 }
 
-/** GET /tasks of one job, the newest of each node. */
-export async function jobTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<JobTask[]> {
-  const about = 'the tasks of the share’s test'
-  const answer = await engineRequest(
+/** Returns the job's newest task on each node. */
+export async function readJobTasks(
+  engine: Engine,
+  serviceId: string,
+  signal: AbortSignal,
+): Promise<JobTask[]> {
+  const about = 'the tasks of the share test'
+  const response = await engineRequest(
     engine,
     { method: 'GET', path: '/tasks', query: { filters: JSON.stringify({ service: [serviceId] }) }, about },
     signal,
   )
   const newest = new Map<string, z.infer<typeof taskRecord>>()
-  for (const raw of listOf(answer, about)) {
+  for (const raw of parseList(response, about)) {
     const task = parseRecord(taskRecord, raw, about)
     const other = newest.get(task.NodeID)
     if (other === undefined || other.CreatedAt < task.CreatedAt) newest.set(task.NodeID, task)
@@ -127,42 +131,41 @@ export async function jobTasks(engine: Engine, serviceId: string, signal: AbortS
   }))
 }
 
-/** Whether nothing more comes of it. */
 export const hasEnded = ({ state }: JobTask): boolean =>
   ['complete', 'failed', 'rejected', 'shutdown', 'orphaned', 'remove'].includes(state)
 
-const logMs = 10_000
-const mostKept = 64 * 1024
+const LOG_TIMEOUT_MS = 10_000
+const MAX_OUTPUT_BYTES = 64 * 1024
 
-/** GET /tasks/{id}/logs, all of it; what is there by the time limit where the node does not end it. */
-export async function taskOutput(engine: Engine, taskId: string, signal: AbortSignal): Promise<string> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(logMs)])
-  const pieces: Buffer[] = []
+/** If the node does not end the log stream in time, returns the output received so far. */
+export async function readTaskOutput(engine: Engine, taskId: string, signal: AbortSignal): Promise<string> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOG_TIMEOUT_MS)])
+  const chunks: Buffer[] = []
   let size = 0
   try {
-    const stream = await askStream(
+    const stream = await requestStream(
       engine,
       {
         path: `/tasks/${taskId}/logs`,
         query: { stdout: true, stderr: true },
-        about: 'the output of the share’s test',
+        about: 'the output of the share test',
       },
-      limit,
+      deadline,
     )
-    for await (const piece of stream) {
-      if (!Buffer.isBuffer(piece) || size > mostKept) continue
-      pieces.push(piece)
-      size += piece.length
+    for await (const chunk of stream) {
+      if (!Buffer.isBuffer(chunk) || size > MAX_OUTPUT_BYTES) continue
+      chunks.push(chunk)
+      size += chunk.length
     }
   } catch (error) {
     signal.throwIfAborted()
-    if (!limit.aborted && !(error instanceof AppError)) throw error
+    if (!deadline.aborted && !(error instanceof AppError)) throw error
   }
-  return unframed(Buffer.concat(pieces))
+  return demultiplex(Buffer.concat(chunks))
 }
 
-/** Each frame is 8 bytes (stream, three zeros, length) and its text. */
-function unframed(bytes: Buffer): string {
+/** Each frame has an 8-byte header (stream, three zeros, length), followed by its text. */
+function demultiplex(bytes: Buffer): string {
   let text = ''
   for (let at = 0; at + 8 <= bytes.length;) {
     const length = bytes.readUInt32BE(at + 4)
@@ -172,34 +175,34 @@ function unframed(bytes: Buffer): string {
   return text
 }
 
-const listed = z.object({
+const serviceRecord = z.object({
   ID: z.string(),
   CreatedAt: text,
   Spec: z.object({ Labels: z.record(z.string(), z.string()).nullish() }),
 })
 
-/** Removes the jobs of one test, or of all that are older than `olderThanMs` milliseconds. GET and DELETE /services. */
+/** Removes the jobs of one test, or all test jobs older than `olderThanMs`. */
 export async function removeJobs(
   engine: Engine,
-  which: { readonly testId: string } | { readonly olderThanMs: number },
+  filter: { readonly testId: string } | { readonly olderThanMs: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const label = 'testId' in which ? `${testLabel}=${which.testId}` : testLabel
-  const answer = await engineRequest(
+  const label = 'testId' in filter ? `${testLabel}=${filter.testId}` : testLabel
+  const response = await engineRequest(
     engine,
     {
       method: 'GET',
       path: '/services',
       query: { filters: JSON.stringify({ label: [label] }) },
-      about: 'tests of shares',
+      about: 'the share tests',
     },
     signal,
   )
-  for (const raw of listOf(answer, 'the services')) {
-    const { ID, CreatedAt } = parseRecord(listed, raw, 'a service')
-    if ('olderThanMs' in which && Date.now() - Date.parse(CreatedAt) < which.olderThanMs) continue
-    await gone(
-      engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'the share’s test' }, signal),
+  for (const raw of parseList(response, 'the services')) {
+    const { ID, CreatedAt } = parseRecord(serviceRecord, raw, 'a service')
+    if ('olderThanMs' in filter && Date.now() - Date.parse(CreatedAt) < filter.olderThanMs) continue
+    await ignoreNotFound(
+      engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'the share test' }, signal),
     )
   }
 }
@@ -213,16 +216,16 @@ const volumeRecord = z.object({ Name: z.string(), CreatedAt: z.string().nullish(
 const volumesRecord = z.object({ Volumes: list(z.unknown()) })
 
 /**
- * Removes the containers and volumes of tests on one node: of this test, and of others that were cut off longer ago than
- * `olderThanMs`. @returns how many of this test were found, removed or not: nothing is left once a look finds none
+ * Removes this test's containers and volumes from a node, and leftovers of other tests older than `olderThanMs`.
+ * @returns how many objects of this test were found, whether or not they were removed. Zero means clean.
  */
-export async function removeRemains(
+export async function removeLeftovers(
   engine: Engine,
   testId: string,
   olderThanMs: number,
   signal: AbortSignal,
 ): Promise<number> {
-  const about = 'what a share’s test left'
+  const about = 'the leftovers of a share test'
   const filters = JSON.stringify({ label: [testLabel] })
   const query = { filters }
   const containers = await engineRequest(
@@ -230,13 +233,13 @@ export async function removeRemains(
     { method: 'GET', path: '/containers/json', query: { ...query, all: 'true' }, about },
     signal,
   )
-  let own = 0
-  for (const raw of listOf(containers, about)) {
+  let foundCount = 0
+  for (const raw of parseList(containers, about)) {
     const { Id, Labels, Created } = parseRecord(containerRecord, raw, about)
     const isOwn = Labels?.[testLabel] === testId
     if (!isOwn && !(Date.now() - Created * 1000 > olderThanMs)) continue
-    if (isOwn) own += 1
-    await gone(
+    if (isOwn) foundCount += 1
+    await ignoreNotFound(
       engineRequest(
         engine,
         { method: 'DELETE', path: `/containers/${Id}`, query: { force: 'true', v: 'true' }, about },
@@ -250,9 +253,9 @@ export async function removeRemains(
     const isOwn = Name === testId
     const age = Date.now() - Date.parse(CreatedAt ?? '')
     if (!isOwn && !(age > olderThanMs)) continue
-    if (isOwn) own += 1
+    if (isOwn) foundCount += 1
     try {
-      await gone(
+      await ignoreNotFound(
         engineRequest(
           engine,
           { method: 'DELETE', path: `/volumes/${encodeURIComponent(Name)}`, about },
@@ -260,16 +263,16 @@ export async function removeRemains(
         ),
       )
     } catch (error) {
-      // A container on its way out has it still; the next look finds it again.
+      // A container that is being removed still uses it. The next attempt tries again.
       if (!(error instanceof AppError)) throw error
     }
   }
-  return own
+  return foundCount
 }
 
-async function gone(removing: Promise<unknown>): Promise<void> {
+async function ignoreNotFound(removal: Promise<unknown>): Promise<void> {
   try {
-    await removing
+    await removal
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
   }

@@ -1,8 +1,8 @@
-// Brings a file out of a container as it is, and a folder as a tar archive.
+// Downloads a file from a container unchanged, or a folder as a tar archive.
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
-import { mostBytes, nameIn } from '../../../../shared/model/containerFile.ts'
-import { execStream } from '../../../core/docker/execIn.ts'
+import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containerFile.ts'
+import { execStream } from '../../../core/docker/containerExec.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { readArchive, statPath, type PathStat } from './archive.ts'
 
@@ -10,46 +10,45 @@ export type Download =
   | { readonly kind: 'begin'; readonly name: string; readonly bytes: number | null }
   | { readonly kind: 'piece'; readonly base64: string }
 
-/** 256 KiB once it is base64; without padding in the middle, being a multiple of three. */
-const pieceBytes = 192 * 1024
+/** 256 KiB after base64 encoding. A multiple of three, so only the last chunk has padding. */
+const CHUNK_BYTES = 192 * 1024
 
-/** Errors: `engine.notFound`, `input.invalid` where it is too large. */
+/** Errors: `engine.notFound`, `input.invalid` if the download is too large. */
 export async function* download(
   container: TaskContainer,
   path: string,
   signal: AbortSignal,
 ): AsyncGenerator<Download> {
-  const name = nameIn(path) || container.name
+  const name = baseNameOf(path) || container.name
   let stat: PathStat
   try {
     stat = await statPath(container, path, signal)
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound' || !container.isRunning) throw error
-    // The engine does not see what is in memory only, as secrets and /proc are; a program in the container does.
-    const bytes = contentByExec(container, path, error, signal)
-    // Before anything is said, so that what is not there either is an error and no empty file.
+    // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
+    const bytes = readWithExec(container, path, error, signal)
+    // Read before yielding `begin`, so that a missing file causes an error instead of an empty download.
     const first = await bytes.next()
     yield { kind: 'begin', name, bytes: null }
-    if (first.done !== true) yield* pieces(withFirst(first.value, bytes), container, path)
+    if (first.done !== true) yield* toChunks(prepend(first.value, bytes), container, path)
     return
   }
   if (stat.kind === 'file') {
-    if (stat.bytes > mostBytes) throw tooLarge(container, path)
+    if (stat.bytes > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
     yield { kind: 'begin', name, bytes: stat.bytes }
-    yield* pieces(contentOf(container, stat, signal), container, path)
+    yield* toChunks(readFromArchive(container, stat, signal), container, path)
     return
   }
   const archive = await readArchive(container, stat.path, signal)
   try {
     yield { kind: 'begin', name: `${name}.tar`, bytes: null }
-    yield* pieces(archive, container, path)
+    yield* toChunks(archive, container, path)
   } finally {
     archive.destroy()
   }
 }
 
-/** The one file in its archive. */
-async function* contentOf(
+async function* readFromArchive(
   container: TaskContainer,
   { path, bytes }: PathStat,
   signal: AbortSignal,
@@ -71,12 +70,12 @@ async function* contentOf(
     archive.destroy()
   }
   if (length < bytes)
-    throw new AppError('link.lost', `${path} ended after ${length} of ${bytes} bytes.`, {
+    throw new AppError('link.lost', `The download of ${path} stopped after ${length} of ${bytes} bytes.`, {
       hint: 'Download it again.',
     })
 }
 
-async function* contentByExec(
+async function* readWithExec(
   { engine, id }: TaskContainer,
   path: string,
   missing: AppError,
@@ -97,38 +96,38 @@ async function* contentByExec(
   }
 }
 
-async function* withFirst(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield first
   yield* rest
 }
 
-/** Pieces of one size, so that many small ones do not each travel alone. */
-async function* pieces(
+/** Regroups the stream into fixed-size chunks to avoid sending many small messages. */
+async function* toChunks(
   source: AsyncIterable<unknown>,
   container: TaskContainer,
   path: string,
 ): AsyncGenerator<Download> {
-  let waiting: Uint8Array[] = []
+  let buffered: Uint8Array[] = []
   let length = 0
   let total = 0
   for await (const chunk of source) {
     if (!(chunk instanceof Uint8Array)) continue
-    waiting.push(chunk)
+    buffered.push(chunk)
     length += chunk.length
     total += chunk.length
-    if (total > mostBytes) throw tooLarge(container, path)
-    if (length < pieceBytes) continue
-    const all = Buffer.concat(waiting)
-    const end = all.length - (all.length % pieceBytes)
-    for (let at = 0; at < end; at += pieceBytes)
-      yield { kind: 'piece', base64: all.toString('base64', at, at + pieceBytes) }
-    waiting = [all.subarray(end)]
+    if (total > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
+    if (length < CHUNK_BYTES) continue
+    const all = Buffer.concat(buffered)
+    const end = all.length - (all.length % CHUNK_BYTES)
+    for (let offset = 0; offset < end; offset += CHUNK_BYTES)
+      yield { kind: 'piece', base64: all.toString('base64', offset, offset + CHUNK_BYTES) }
+    buffered = [all.subarray(end)]
     length = all.length - end
   }
-  if (length > 0) yield { kind: 'piece', base64: Buffer.concat(waiting).toString('base64') }
+  if (length > 0) yield { kind: 'piece', base64: Buffer.concat(buffered).toString('base64') }
 }
 
-const tooLarge = ({ id, node }: TaskContainer, path: string): AppError =>
-  new AppError('input.invalid', `${path} is larger than ${mostBytes / 2 ** 30} GiB.`, {
-    hint: `Copy it on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
+const tooLargeError = ({ id, node }: TaskContainer, path: string): AppError =>
+  new AppError('input.invalid', `${path} is larger than ${MAX_TRANSFER_BYTES / 2 ** 30} GiB.`, {
+    hint: `Copy it with this command on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
   })

@@ -1,10 +1,10 @@
 // Apps built from Git repositories. Unlike the actions, these routes use snake_case fields.
 import { z } from 'zod'
 import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
-import { acceptDataLoss } from '../../../../shared/actions/describe.ts'
+import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { appSource, appWishes, type App } from '../../../../shared/model/app.ts'
+import { appSource, appOverrides, type App } from '../../../../shared/model/app.ts'
 import { actionFields } from '../mappings.ts'
 import {
   atField,
@@ -37,14 +37,14 @@ const runtimeFields = {
 const deployBody = z.object({
   app_name: appName,
   /** Detected if omitted: `nodejs`, `python`, … */
-  app_type: appWishes.shape.type,
+  app_type: appOverrides.shape.type,
   github_url: appSource.shape.url,
   branch: appSource.shape.ref,
   folder: appSource.shape.path,
-  port: appWishes.shape.port,
-  version: appWishes.shape.version,
-  build: appWishes.shape.build,
-  start: appWishes.shape.start,
+  port: appOverrides.shape.port,
+  version: appOverrides.shape.version,
+  build: appOverrides.shape.build,
+  start: appOverrides.shape.start,
   /** The stage of the Dockerfile that becomes the image. */
   target: fields.target,
   domain: z.string().optional(),
@@ -52,7 +52,7 @@ const deployBody = z.object({
   published_port: fields.publishedPort,
   replicas: z.number().int().optional(),
   env: z.record(z.string(), z.string()).optional(),
-  /** Names of secrets of the swarm. */
+  /** Names of swarm secrets. */
   secrets: z.array(z.string()).optional(),
   /** Runs once with each new version's image before it takes over. */
   before: z.string().optional(),
@@ -61,12 +61,12 @@ const deployBody = z.object({
   /** Whether new versions start as a canary. */
   blue_green: z.boolean().optional(),
   ...runtimeFields,
-  /** Commits the Dockerfile on the branch first. */
+  /** Commits the Dockerfile to the branch first. */
   save_dockerfile: z.boolean().optional(),
   /** Builds this commit instead of the newest; a `POST /api/apps/:app/deploy` keeps the branch. */
   commit: z
     .string()
-    .regex(/^[0-9a-f]{7,40}$/, 'A commit is 7 to 40 hexadecimal digits.')
+    .regex(/^[0-9a-f]{7,40}$/, 'A commit hash must have 7 to 40 hexadecimal digits.')
     .optional(),
   /** Timeout in seconds. If omitted, the response is sent after 300 s at the latest. */
   wait: z.number().min(0).max(3600).optional(),
@@ -108,12 +108,12 @@ export async function findApp(request: RestRequest, name = request.param('app'))
   const connectionId = await resolveConnection(request)
   const apps = await request.client.apps.list({ connectionId }, { signal: request.signal })
   const found = apps.find((each) => each.name === name)
-  if (found === undefined) throw new AppError('engine.notFound', `There is no app ${name}.`)
+  if (found === undefined) throw new AppError('engine.notFound', `There is no app named ${name}.`)
   return found
 }
 
-const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, edited?: string) =>
-  withRestFields(() => buildAndDeploy(request, body, edited), {
+const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, editedDockerfile?: string) =>
+  withRestFields(() => buildAndDeploy(request, body, editedDockerfile), {
     app: 'app_name',
     type: 'app_type',
     url: 'github_url',
@@ -124,18 +124,21 @@ const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, e
 async function buildAndDeploy(
   request: RestRequest,
   body: Readonly<Record<string, unknown>>,
-  edited?: string,
+  editedDockerfile?: string,
 ) {
   const { client, signal } = request
-  const { app_name, app_type, github_url, branch, folder, wait, commit, ...more } = parseInput(
+  const { app_name, app_type, github_url, branch, folder, wait, commit, ...options } = parseInput(
     deployBody,
     body,
   )
-  const { port, version, build, start, ...rest } = more
+  const { port, version, build, start, ...rest } = options
   const connectionId = await resolveConnection(request)
   const source = { url: github_url, ref: branch, path: folder }
-  const place = { ...source, ref: commit ?? branch }
-  const found = await client.apps.look({ ...place, type: app_type, port, version, build, start }, { signal })
+  const buildSource = { ...source, ref: commit ?? branch }
+  const found = await client.apps.look(
+    { ...buildSource, type: app_type, port, version, build, start },
+    { signal },
+  )
   const input = parseInput(action, {
     kind: 'app.deploy',
     app: app_name,
@@ -144,15 +147,15 @@ async function buildAndDeploy(
     commit: found.commit,
     subject: found.subject.slice(0, 500),
     type: found.plan.type,
-    dockerfile: edited ?? found.plan.dockerfile,
+    dockerfile: editedDockerfile ?? found.plan.dockerfile,
     // A generated Dockerfile is generated again for each version.
-    keepsDockerfile: [edited, version, build, start].some((each) => each !== undefined),
+    keepsDockerfile: [editedDockerfile, version, build, start].some((each) => each !== undefined),
     port: found.plan.port,
     ...camelCaseKeys(rest),
   })
   const started = await client.actions.run({ connectionId, action: input }, { signal })
-  const operation = await waitForOperation(request, started, waitFromBody(wait, 300), (ended) => ({
-    operation: ended,
+  const operation = await waitForOperation(request, started, waitFromBody(wait, 300), (finished) => ({
+    operation: finished,
   }))
   const apps = await client.apps.list({ connectionId }, { signal })
   return data({ operation, url: apps.find(({ name }) => name === app_name)?.url ?? null })
@@ -171,7 +174,7 @@ export const redeploy: Handler = {
   status: 201,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
-    // Auto-deploy must know which newest commit is not wanted.
+    // Record the branch's latest commit first, so that auto-deploy does not replace the chosen commit with it.
     if (request.body['commit'] !== undefined) {
       const connectionId = await resolveConnection(request)
       await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })
@@ -248,7 +251,9 @@ export const runVersion = (kind: 'app.switch' | 'app.beside'): Handler => ({
     const { name, versions } = await findApp(request)
     const version = versions.find((each) => each.commit.startsWith(commit.slice(0, 12)))
     if (version === undefined)
-      throw new AppError('input.invalid', `${name} has no version of commit ${commit}.`, { field: 'commit' })
+      throw new AppError('input.invalid', `${name} has no version built from commit ${commit}.`, {
+        field: 'commit',
+      })
     const input = { kind, app: name, image: version.image, ...consent }
     return data(await runAction(request, input, LONG_WAIT_SECONDS))
   },

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { ImagesReading, NodeSpace } from '../../../../shared/model/image.ts'
-import { planNodes, usualSpaceWish, type SpaceItem } from '../../../../shared/storage/freeSpace.ts'
+import type { ImageInventory, NodeSpace } from '../../../../shared/model/image.ts'
+import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/freeSpace.ts'
 import { parseDuration } from '../../../../shared/text/units.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
 import { operationQuery, runAction } from '../operation.ts'
@@ -15,7 +15,7 @@ const pruneBody = z.object({
   nodes: z.array(z.string()).min(1).optional(),
   /** False removes only untagged images. True also removes images unused for an hour; a duration sets another age. */
   unused: z.union([z.boolean(), z.string()]).default(false),
-  /** Also images that no task was ever seen to use, or that are in no registry. */
+  /** Also removes images that no known task has used, or that are not in a registry. */
   unknown: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })
@@ -38,7 +38,7 @@ export const prune: Handler = {
     const nodes = await resolveNodeIds(request, named)
     const keepHours = typeof unused === 'string' ? parseHours(unused) : 1
     const input = {
-      ...usualSpaceWish,
+      ...defaultPruneOptions,
       images: unused === false ? 'untagged' : 'unused',
       uncertain: unknown,
       // Swarm keeps the latest stopped tasks of a service, and their containers hold their images.
@@ -77,12 +77,12 @@ function parseHours(text: string): number {
   const days = /^(\d+)d$/.exec(text)?.[1]
   const nanoseconds = days === undefined ? parseDuration(text) : Number(days) * 86_400e9
   if (nanoseconds !== null) return nanoseconds / 3600e9
-  throw new AppError('input.invalid', 'unused is true, false, or a time such as 24h or 7d.', {
+  throw new AppError('input.invalid', 'unused must be true, false or a duration such as 24h or 7d.', {
     field: 'unused',
   })
 }
 
-async function readAll(request: RestRequest): Promise<ImagesReading> {
+async function readAll(request: RestRequest): Promise<ImageInventory> {
   const { client, signal } = request
   const connectionId = await resolveConnection(request)
   return lastOf(client.images.read({ connectionId }, { signal }))

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { cifsShare, nfsShare, sharePassword } from '../../../../shared/model/share.ts'
-import type { VolumesReading } from '../../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../../shared/model/volume.ts'
 import { parseShareAddress } from '../../../../shared/storage/parseShareAddress.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
@@ -36,7 +36,7 @@ const testBody = nfsShare.omit({ kind: true }).extend({
 
 const withServer = z.looseObject({ server: z.string() })
 
-/** `server` may be a whole address. Fields that are given separately take precedence over its options. */
+/** `server` may be a full share address. Fields that are given separately take precedence over its options. */
 function splitAddress(kind: 'nfs' | 'cifs', body: unknown): unknown {
   const given = withServer.safeParse(body).data
   const parsed = given === undefined ? null : parseShareAddress(given.server)
@@ -87,7 +87,7 @@ export const create: Handler = {
           ? shareOptions({ kind: 'cifs', ...cifs }, cifs.password)
           : (options ?? {})
     if ([nfs, cifs, options].filter((each) => each !== undefined).length > 1)
-      throw new AppError('input.invalid', 'Give one of nfs, cifs and options.', { field: 'options' })
+      throw new AppError('input.invalid', 'Specify only one of nfs, cifs or options.', { field: 'options' })
     const ids = await resolveNodeIds(request, nodes)
     const input = parseInput(action, { ...rest, kind: 'volume.create', options: given, nodes: ids })
     return data(await runAction(request, input, LONG_WAIT_SECONDS))
@@ -132,19 +132,19 @@ export const remove: Handler = {
     const name = request.param('volume')
     const { node = null, force } = parseQuery(removeOptions, request)
     const { volumes, nodes } = await readAll(request, false)
-    const on = volumes
+    const locations = volumes
       .filter((each) => each.name === name)
       .flatMap((each) => each.on)
       .filter((each) => node === null || each.nodeId === node || each.hostname === node)
-    const asked = nodes.find(({ nodeId, hostname }) => nodeId === node || hostname === node)
-    if (asked?.error) throw AppError.fromData(asked.error)
-    if (on.length === 0) {
-      const unread = nodes.filter(({ state }) => state === 'failed').map(({ hostname }) => hostname)
-      const but =
-        unread.length === 0 ? '' : ` (not asked, since they cannot be reached: ${unread.join(', ')})`
-      throw new AppError('engine.notFound', `No node has a volume ${name}${but}.`)
+    const requestedNode = nodes.find(({ nodeId, hostname }) => nodeId === node || hostname === node)
+    if (requestedNode?.error) throw AppError.fromData(requestedNode.error)
+    if (locations.length === 0) {
+      const unreachable = nodes.filter(({ state }) => state === 'failed').map(({ hostname }) => hostname)
+      const caveat =
+        unreachable.length === 0 ? '' : ` (unreachable nodes were not checked: ${unreachable.join(', ')})`
+      throw new AppError('engine.notFound', `No node has a volume named ${name}${caveat}.`)
     }
-    const targets = on.map(({ nodeId }) => ({ node: nodeId, name }))
+    const targets = locations.map(({ nodeId }) => ({ node: nodeId, name }))
     const operation = await runAction(
       request,
       { kind: 'volume.remove', volumes: targets, force },
@@ -155,7 +155,7 @@ export const remove: Handler = {
   },
 }
 
-async function readAll(request: RestRequest, sizes: boolean): Promise<VolumesReading> {
+async function readAll(request: RestRequest, sizes: boolean): Promise<VolumeInventory> {
   const { client, signal } = request
   const connectionId = await resolveConnection(request)
   return lastOf(client.volumes.read({ connectionId, sizes }, { signal }))

@@ -3,14 +3,14 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
-import { sampleFigures } from '../../../../testing/shared/metricsSamples.ts'
+import { sampleMetrics } from '../../../../testing/shared/metricsSamples.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
-} from '../../../../testing/renderer/testCluster.tsx'
+  renderCluster,
+  type FakeHandlers,
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { NewAppPage } from './NewAppPage.tsx'
 
 const plan: AppPlan = {
@@ -43,8 +43,8 @@ const preview = {
 }
 const accepted = ({ action }: { readonly action: Operation['action'] }) =>
   sampleOperation({ action, title: 'Deploying returns' })
-const draw = (answers: Answers = {}) =>
-  drawCluster(<NewAppPage />, {
+const renderPage = (answers: FakeHandlers = {}) =>
+  renderCluster(<NewAppPage />, {
     answers: {
       'apps.look': () => found,
       'apps.refs': () => ({ head: 'main', branches: ['main', 'next'], tags: [] }),
@@ -68,8 +68,8 @@ const enterRepository = async () => {
   await userEvent.paste('https://git.lab/shop/returns.git')
 }
 
-it('fills everything in from the address, names what is missing, and makes a secret with the app', async () => {
-  const page = draw()
+it('prefills the form from the repository, reports missing values and creates a secret with the app', async () => {
+  const page = renderPage()
   await enterRepository()
   expect(await screen.findByText('Print labels', { exact: false })).toBeVisible()
   expect(field('Name')).toHaveValue('returns')
@@ -96,11 +96,11 @@ it('fills everything in from the address, names what is missing, and makes a sec
       },
     },
   ])
-  expect(page.kept()).not.toContain('s3cret')
+  expect(page.dumpCache()).not.toContain('s3cret')
 })
 
-it('keeps what was changed by hand when another branch is read', async () => {
-  const page = draw()
+it('keeps manual edits when switching branches', async () => {
+  const page = renderPage()
   await enterRepository()
   const port = await screen.findByRole('textbox', { name: 'Port' })
   await userEvent.clear(port)
@@ -113,12 +113,12 @@ it('keeps what was changed by hand when another branch is read', async () => {
   expect(port).toHaveValue('8080')
 })
 
-it('asks for the login of a private repository below its address, and reads it then', async () => {
+it("asks for a private repository's credentials, then reads it", async () => {
   let isKnown = false
-  const page = draw({
+  const page = renderPage({
     'apps.look': () => {
       if (isKnown) return found
-      throw new AppError('git.loginNeeded', 'The repository is private, or is not there.', { field: 'url' })
+      throw new AppError('git.loginNeeded', 'The repository is private or does not exist.', { field: 'url' })
     },
     'apps.saveLogin': () => {
       isKnown = true
@@ -126,16 +126,16 @@ it('asks for the login of a private repository below its address, and reads it t
     },
   })
   await enterRepository()
-  const login = await screen.findByRole('form', { name: 'Login for git.lab' })
-  await userEvent.type(within(login).getByLabelText('User name at git.lab'), 'mia')
+  const login = await screen.findByRole('form', { name: 'Credentials for git.lab' })
+  await userEvent.type(within(login).getByLabelText('Username for git.lab'), 'mia')
   await userEvent.type(within(login).getByLabelText('Access token'), 'token')
-  await userEvent.click(within(login).getByRole('button', { name: 'Save login and read' }))
+  await userEvent.click(within(login).getByRole('button', { name: 'Save and retry' }))
   expect(await screen.findByRole('button', { name: 'Create returns' })).toBeVisible()
-  expect(page.kept()).not.toContain('token"')
+  expect(page.dumpCache()).not.toContain('token"')
 })
 
 it('saves the Dockerfile to a branch that has none, not to a tag', async () => {
-  const page = draw({
+  const page = renderPage({
     'apps.look': () => ({ ...found, plan: { ...plan, variables: [] } }),
     'apps.refs': () => ({ head: 'main', branches: ['main'], tags: ['v1'] }),
   })
@@ -147,13 +147,13 @@ it('saves the Dockerfile to a branch that has none, not to a tag', async () => {
     expect(page.inputsOf('actions.preview').at(-1)).toMatchObject({ action: { saveDockerfile: true } }),
   )
   await userEvent.type(screen.getByRole('combobox', { name: 'Branch or tag' }), 'v1')
-  await waitFor(() => expect(save()).toHaveAccessibleDescription('v1 is no branch'))
+  await waitFor(() => expect(save()).toHaveAccessibleDescription('v1 is not a branch'))
 })
 
 it('offers the stages of a Dockerfile, and gives an app with SQLite one replica and a volume', async () => {
   const dockerfile = 'FROM x AS production\nFROM production AS dev\n'
   const data = { because: 'SQLite', paths: ['/data'] }
-  const page = draw({
+  const page = renderPage({
     'apps.look': () => ({ ...found, plan: { ...plan, type: 'dockerfile', dockerfile, data, variables: [] } }),
   })
   await enterRepository()
@@ -170,17 +170,17 @@ it('offers the stages of a Dockerfile, and gives an app with SQLite one replica 
   )
 })
 
-it('says which nodes are out of reach, and so run no task of it', async () => {
+it('warns about unreachable nodes that will not run the app', async () => {
   const error = new AppError('ssh.hostKeyUnknown', 'The key of 10.0.0.2 is not known.').toData()
-  const figures = sampleFigures({ missing: [{ nodeId: 'n2', error }] })
-  draw({ 'metrics.watch': () => [figures] })
+  const metrics = sampleMetrics({ missing: [{ nodeId: 'n2', error }] })
+  renderPage({ 'metrics.watch': () => [metrics] })
   await enterRepository()
-  expect(await screen.findByText(/has no link to node2/)).toBeVisible()
+  expect(await screen.findByText(/is not connected to node2/)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Connect 1 node…' })).toBeVisible()
 })
 
-it('leads to the stack editor where the folder holds a Compose file', async () => {
-  draw({
+it('links to the stack editor if the folder contains a Compose file', async () => {
+  renderPage({
     'apps.look': () => {
       throw new AppError('input.invalid', 'Several services.', { details: { compose: 'compose.yaml' } })
     },
@@ -192,14 +192,14 @@ it('leads to the stack editor where the folder holds a Compose file', async () =
   )
 })
 
-it('takes a password out of the address, and keeps it as a login', async () => {
-  const page = draw({
+it('moves a password from the URL to the saved credentials', async () => {
+  const page = renderPage({
     'apps.saveLogin': () => ({ server: 'https://git.lab', persistent: true }),
     'apps.logins': () => [],
   })
   await userEvent.click(field('Repository'))
   await userEvent.paste('https://mia:s%2Fcret@git.lab/shop/returns.git')
-  await userEvent.click(await screen.findByRole('button', { name: 'Save it as a login' }))
+  await userEvent.click(await screen.findByRole('button', { name: 'Save as credentials' }))
   expect(await screen.findByText('Print labels', { exact: false })).toBeVisible()
   expect(page.inputsOf('apps.saveLogin')).toMatchObject([{ username: 'mia', token: 's/cret' }])
   expect(page.inputsOf('apps.look')).toMatchObject([{ url: 'https://git.lab/shop/returns.git' }])

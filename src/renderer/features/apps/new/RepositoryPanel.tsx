@@ -1,4 +1,4 @@
-// Where an app comes from: the one thing that must be typed.
+// The repository fields, which are the only required input for a new app.
 import { Autocomplete, Button, Loader, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from 'react-router'
@@ -14,15 +14,15 @@ import { formatBytes, formatPlural } from '../../../ui/format.ts'
 import { PathInput } from '../../../ui/PathInput.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { useSecretsKept } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
 import { RepositoryLogin } from '../RepositoryLogin.tsx'
 import classes from './NewApp.module.css'
-import { loginIn, type AddressWithLogin } from './newApp.ts'
+import { extractCredentials, type UrlCredentials } from './newApp.ts'
 import type { Repository } from './useRepository.ts'
 
 export interface RepositoryPanelProps {
   readonly source: AppSource
-  readonly onChange: (part: Partial<AppSource>) => void
+  readonly onChange: (changes: Partial<AppSource>) => void
   readonly repository: Repository
 }
 
@@ -31,7 +31,7 @@ const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: cla
 export function RepositoryPanel({ source, onChange, repository }: RepositoryPanelProps) {
   const { refs, isReading, error, read } = repository
   const url = source.url.trim()
-  const login = loginIn(url)
+  const login = extractCredentials(url)
   const branches = refs?.branches ?? []
   const known = new Set([...branches, ...(refs?.tags ?? [])])
   return (
@@ -60,7 +60,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
             { group: 'Branches', items: [...branches] },
             { group: 'Tags', items: (refs?.tags ?? []).filter((tag) => !branches.includes(tag)) },
           ].filter(({ items }) => items.length > 0)}
-          // What is chosen is no search: the others are to be seen.
+          // If the value is an exact match, show all options instead of filtering by it.
           {...(known.has(source.ref) ? { filter: ({ options }) => options } : {})}
           limit={200}
           value={source.ref}
@@ -76,22 +76,22 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
         />
       </div>
       {login === null ? (
-        <Standing {...{ source, repository }} />
+        <RepositoryStatus {...{ source, repository }} />
       ) : (
-        <LoginInAddress login={login} onSaved={() => onChange({ url: login.url })} />
+        <UrlCredentialsNotice login={login} onSaved={() => onChange({ url: login.url })} />
       )}
       {error?.code === 'git.loginNeeded' && <RepositoryLogin url={source.url} onSaved={read} />}
     </section>
   )
 }
 
-interface LoginInAddressProps {
-  readonly login: AddressWithLogin
+interface UrlCredentialsNoticeProps {
+  readonly login: UrlCredentials
   readonly onSaved: () => void
 }
 
-function LoginInAddress({ login, onSaved }: LoginInAddressProps) {
-  const kept = useSecretsKept()
+function UrlCredentialsNotice({ login, onSaved }: UrlCredentialsNoticeProps) {
+  const storageNote = useSecretStorageNote()
   const client = useClient()
   const cache = useQueryClient()
   const save = useMutation({
@@ -101,25 +101,25 @@ function LoginInAddress({ login, onSaved }: LoginInAddressProps) {
   return (
     <AttentionNotice
       tone="warn"
-      title="This address holds a password, which everybody could read in the app’s service"
+      title="This URL contains a password that anyone who can view the app’s service could read"
       actions={
         <Button
           size="xs"
           loading={save.isPending}
           onClick={() => save.mutate(undefined, { onSuccess: onSaved })}
         >
-          Save it as a login
+          Save as credentials
         </Button>
       }
     >
-      Saved, it is used for all repositories of that server, and never sent to the swarm. {kept}
+      Saved credentials are used for all repositories on that server and are never sent to the swarm.{' '}
+      {storageNote}
       {save.error !== null && <ErrorNotice error={errorData(save.error)} />}
     </AttentionNotice>
   )
 }
 
-/** How the reading goes, or what came of it. */
-function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
+function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
   const connectionId = useConnectionId()
   const { found, refs, isCurrent, isReading, error, read, stop } = repository
   const isFolder = refs?.branches.length === 0
@@ -154,7 +154,7 @@ function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>
     return (
       <p className={classes.standing}>
         {source.url.trim() === '' ? (
-          'https, ssh or a folder of the machine that runs Swarmdeck. Everything else is filled in from it.'
+          'Enter an HTTPS or SSH URL, or a folder on the computer that runs Swarmdeck. The other fields are filled in automatically.'
         ) : (
           <Button size="xs" variant="default" onClick={read}>
             Read repository
@@ -167,7 +167,7 @@ function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>
       <StatusGlyph status="ok" size={14} />
       <span>
         {isFolder ? (
-          'A folder without Git, read as it is.'
+          'This folder is not a Git repository, so its current files are used.'
         ) : (
           <>
             Commit <code>{found.commit.slice(0, 7)}</code> “{found.subject}” by {found.by},{' '}
@@ -175,7 +175,7 @@ function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>
           </>
         )}{' '}
         {formatPlural(found.files, 'file')}, {formatBytes(found.bytes)}.
-        {login !== undefined && ` Read with the login saved for ${new URL(login.server).host}.`}
+        {login !== undefined && ` Read with the credentials saved for ${new URL(login.server).host}.`}
       </span>
       <Button size="compact-xs" variant="subtle" onClick={read}>
         Read again

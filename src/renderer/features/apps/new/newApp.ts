@@ -1,19 +1,25 @@
-// What a new app is made of: what its repository says, and what was set by hand, which always wins. Pure.
+// The New app form's model: combines detected settings with the user's edits, which always take precedence.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { isForPages, secretsUsed } from '../../../../shared/apps/dockerfileParts.ts'
+import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/parseDockerfile.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import type { AppPlan, AppSource, AppType, AppWishes, RepositoryRefs } from '../../../../shared/model/app.ts'
+import type {
+  AppPlan,
+  AppSource,
+  AppType,
+  AppOverrides,
+  RepositoryRefs,
+} from '../../../../shared/model/app.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
 import { validateAction } from '../../actions/validateAction.ts'
 
-/** Where a variable has its value from. `newSecret`: made when the app is created. */
+/** A `newSecret` is created together with the app. */
 export type VariableKind = 'value' | 'secret' | 'newSecret'
 export interface Variable {
   readonly name: string
   readonly kind: VariableKind
-  /** For `secret`, its name in the swarm. */
+  /** For `secret`, this is the swarm secret's name. */
   readonly value: string
 }
 
@@ -25,9 +31,9 @@ interface Settings {
   readonly build: string
   readonly start: string
   readonly dockerfile: string
-  /** The stage of it that becomes the image; empty: the last one. */
+  /** The Dockerfile stage to build. Empty means the last stage. */
   readonly target: string
-  /** It is committed in the repository. */
+  /** Whether to commit the Dockerfile to the repository. */
   readonly saveDockerfile: boolean
   readonly replicas: number | string
   /** MiB. */
@@ -37,32 +43,32 @@ interface Settings {
   readonly autoDeploy: boolean
   readonly domain: string
   readonly path: string
-  /** Without a domain; empty: Docker chooses one. */
+  /** Used only without a domain. If empty, Docker assigns a port. */
   readonly publishedPort: number | string
-  /** Id of the node; empty: chosen by itself. */
+  /** The build node's ID. Empty selects one automatically. */
   readonly buildOn: string
-  /** Null: images reach the nodes over SSH. */
+  /** Null uses the swarm's registry if there is one, or copies the image over SSH. */
   readonly registry: string | null
-  /** By their names in `.env.example`; null: left out. */
+  /** Edits to the variables from `.env.example`, by name. Null omits the variable. */
   readonly named: Readonly<Record<string, Variable | null>>
   readonly added: readonly Variable[]
-  /** By the names that the Dockerfile has for them. */
+  /** Keyed by the secret IDs in the Dockerfile. */
   readonly buildSecrets: Readonly<Record<string, string>>
   readonly volumes: readonly VolumeRow[]
-  /** By name. */
+  /** Network names. */
   readonly networks: readonly string[]
-  /** For a Traefik that is set up with the app. */
+  /** Used if Traefik is set up together with the app. */
   readonly proxy: Partial<ProxySettings>
 }
-/** What was set by hand. What is left out follows the repository, or has its usual value. */
+/** The user's changes. Omitted fields use the detected or default value. */
 export type Edits = { readonly [Key in keyof Settings]?: Settings[Key] | undefined }
 export interface VolumeRow {
   readonly name: string
   readonly path: string
 }
 
-/** What `apps.look` found. */
-export interface Found {
+/** The result of `apps.look`. */
+export interface InspectedSource {
   readonly source: AppSource
   readonly plan: AppPlan
   readonly context: string
@@ -70,30 +76,30 @@ export interface Found {
   readonly subject: string
 }
 
-/** The repository's own name, or that of the folder in it. */
-export const nameOf = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =>
+/** Derives an app name from the subfolder or, without one, the repository name. */
+export const suggestAppName = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =>
   ((path || url).replace(/\/+$/, '').split(/[/:]/).at(-1) ?? '')
     .replace(/\.git$/, '')
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')
     .replaceAll(/^-|-$/g, '')
 
-export interface AddressWithLogin {
-  /** Without it. */
+export interface UrlCredentials {
+  /** The URL with the credentials removed. */
   readonly url: string
   readonly username: string
   readonly token: string
 }
 
 /**
- * The login that stands in an address; null where there is none. It must not stay there: an app's service tells its repository
- * to whoever may look at services.
+ * Extracts credentials from a URL, or returns null. They must not stay in the URL, because it is stored in a
+ * label that anyone who can view the service can read.
  */
-export function loginIn(address: string): AddressWithLogin | null {
+export function extractCredentials(address: string): UrlCredentials | null {
   const parsed = URL.parse(address.trim())
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) return null
   const { username, password } = parsed
-  // Some servers take a token as the user, without a password.
+  // Some servers accept a token as the username, without a password.
   const token = password || (username.length >= 20 ? username : '')
   if (token === '') return null
   parsed.username = ''
@@ -109,18 +115,18 @@ function decoded(text: string): string {
   }
 }
 
-/** Whether an address is whole enough to be read without being asked to. */
-export const isWhole = (url: string): boolean =>
-  loginIn(url) === null &&
+/** Whether the URL looks complete enough to be read automatically. */
+export const isCompleteUrl = (url: string): boolean =>
+  extractCredentials(url) === null &&
   (/^(?:https?|ssh|git):\/\/[^/\s]+\/[^\s]*[^/\s]$/i.test(url) ||
     /^[\w.-]+@[\w.-]+:[^\s]+$/.test(url) ||
     (isAbsoluteLocalPath(cleanTypedPath(url)) && /[\\/][^\s\\/]/.test(url)))
 
-/** What a change of these fields asks of the plan. */
-export function wishesIn({ type, version, port, build, start }: Edits): AppWishes {
+/** Selects the edits that affect the generated Dockerfile. */
+export function toPlanOverrides({ type, version, port, build, start }: Edits): AppOverrides {
   return {
     ...(type === undefined ? {} : { type }),
-    // Emptied, they follow the repository again.
+    // A cleared field falls back to the detected value.
     ...(version?.trim() ? { version } : {}),
     ...(typeof port === 'number' ? { port } : {}),
     ...(build === undefined ? {} : { build }),
@@ -128,8 +134,11 @@ export function wishesIn({ type, version, port, build, start }: Edits): AppWishe
   }
 }
 
-/** Those that the repository names, as they were changed, and those that were added. */
-export const variablesIn = ({ variables }: Pick<AppPlan, 'variables'>, edits: Edits): readonly Variable[] => [
+/** Returns the detected variables with edits applied, followed by the added ones. */
+export const getVariables = (
+  { variables }: Pick<AppPlan, 'variables'>,
+  edits: Edits,
+): readonly Variable[] => [
   ...variables.flatMap(({ name, value }): Variable[] => {
     const changed = edits.named?.[name]
     return changed === null ? [] : [changed ?? { name, kind: 'value', value }]
@@ -137,49 +146,52 @@ export const variablesIn = ({ variables }: Pick<AppPlan, 'variables'>, edits: Ed
   ...(edits.added ?? []),
 ]
 
-/** An app that keeps data in folders that are known gets a volume for each. */
-export const volumesIn = ({ data }: Pick<AppPlan, 'data'>, edits: Edits, app: string): readonly VolumeRow[] =>
-  edits.volumes ?? volumesFor(app, data?.paths ?? [])
+/** Defaults to one volume for each detected data folder. */
+export const getVolumes = (
+  { data }: Pick<AppPlan, 'data'>,
+  edits: Edits,
+  app: string,
+): readonly VolumeRow[] => edits.volumes ?? volumesFor(app, data?.paths ?? [])
 
-/** The variable that names a secret's file, as official images read it. */
+/** Follows the `_FILE` convention that official images use for secrets. */
 export const fileVariable = (name: string): string => `${name}_FILE`
 
-export interface Wanted {
-  readonly found: Found
-  /** What was found, with the wishes of `edits`. */
+export interface NewAppInput {
+  readonly found: InspectedSource
+  /** The detected plan with the overrides from `edits` applied. */
   readonly plan: AppPlan
   readonly edits: Edits
   readonly name: string
   readonly domain: string
-  /** The names of new secrets by their variables. */
+  /** Maps variable names to the names of their new secrets. */
   readonly secretNames: Readonly<Record<string, string>>
-  /** Of the Traefik that is set up first; null where one runs, or none is needed. */
+  /** Settings for setting up Traefik first. Null if it already exists or is not needed. */
   readonly proxy: ProxySettings | null
   /** False for a folder without Git. */
   readonly hasCommits: boolean
   readonly saveDockerfile: boolean
 }
 
-export interface Saving {
-  /** Why nothing can be committed there; null: it can. */
-  readonly why: string | null
+export interface SaveDockerfileOption {
+  /** Null if the Dockerfile can be committed. */
+  readonly disabledReason: string | null
 }
 
-/** Whether the Dockerfile can be committed in the repository; null where there is one, or no Git. */
-export function savingIn(
-  { plan, source }: Found,
+/** Returns null if saving does not apply: the source already has a Dockerfile or is not a Git repository. */
+export function getSaveDockerfileOption(
+  { plan, source }: InspectedSource,
   refs: RepositoryRefs | undefined,
   isDemo: boolean,
-): Saving | null {
+): SaveDockerfileOption | null {
   if (plan.type === 'dockerfile' || refs?.branches.length === 0) return null
-  if (isDemo) return { why: 'The demo swarm changes no repository' }
+  if (isDemo) return { disabledReason: 'The demo swarm cannot change repositories' }
   if (plan.inWorkspace)
-    return { why: 'It is built with the whole workspace, from the root of the repository' }
+    return { disabledReason: 'This app is part of a workspace and is built from the repository root' }
   const isBranch = source.ref === '' || refs === undefined || refs.branches.includes(source.ref)
-  return { why: isBranch ? null : `${source.ref} is no branch` }
+  return { disabledReason: isBranch ? null : `${source.ref} is not a branch` }
 }
 
-/** Without what the Dockerfile says that was saved: the repository has it now. */
+/** Drops the edits that are now part of the committed Dockerfile. */
 export const withoutDockerfile = (edits: Edits): Edits => ({
   ...edits,
   type: undefined,
@@ -191,12 +203,11 @@ export const withoutDockerfile = (edits: Edits): Edits => ({
   saveDockerfile: undefined,
 })
 
-/** The deploy of all that, or what is wrong at which field. */
-export function deployOf(wanted: Wanted): Validated<ActionInput> {
-  const { found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile } = wanted
+export function toDeployAction(input: NewAppInput): Validated<ActionInput> {
+  const { found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile } = input
   const dockerfile = edits.dockerfile ?? plan.dockerfile
-  const buildSecrets = secretsUsed(dockerfile)
-  const variables = variablesIn(plan, edits).filter((each) => each.name !== '')
+  const buildSecrets = findBuildSecrets(dockerfile)
+  const variables = getVariables(plan, edits).filter((each) => each.name !== '')
   const secretOf = ({ kind, name, value }: Variable): string =>
     kind === 'secret' ? value : (secretNames[name] ?? '')
   const secrets = variables.filter(({ kind, value }) => kind !== 'value' && value !== '')
@@ -210,7 +221,7 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
     subject: found.subject.slice(0, 500),
     type: plan.type,
     dockerfile,
-    // Later versions are built with what was changed here, too.
+    // Save an edited Dockerfile with the app so that later builds use it too.
     keepsDockerfile: dockerfile !== found.plan.dockerfile,
     ...(edits.target === undefined ? {} : { target: edits.target }),
     saveDockerfile,
@@ -231,7 +242,7 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
             buildSecrets.map((each) => [each, edits.buildSecrets?.[each] ?? '']),
           ),
         }),
-    volumes: volumesIn(plan, edits, name),
+    volumes: getVolumes(plan, edits, name),
     networks: edits.networks ?? [],
     memoryLimit: memory === '' ? 0 : Number(memory) * 1024 * 1024,
     ...(edits.healthCheck === undefined ? {} : { healthCheck: edits.healthCheck }),
@@ -245,8 +256,8 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
   })
 }
 
-/** The same for the preview, which needs no values of variables and refuses secrets that are not there yet. */
-export const previewedOf = (action: ActionInput, newSecrets: readonly string[]): ActionInput =>
+/** Strips values, which the preview does not need, and secrets that do not exist yet, which it would reject. */
+export const toPreviewAction = (action: ActionInput, newSecrets: readonly string[]): ActionInput =>
   action.kind === 'app.deploy'
     ? {
         ...action,
@@ -256,8 +267,8 @@ export const previewedOf = (action: ActionInput, newSecrets: readonly string[]):
       }
     : action
 
-/** Certificates for testing come first: Let's Encrypt limits how often others may fail. */
-export const proxyIn = ({ proxy }: Edits, managers: readonly string[]): ProxySettings => ({
+/** Defaults to staging certificates, because Let's Encrypt rate-limits failed production requests. */
+export const getProxySettings = ({ proxy }: Edits, managers: readonly string[]): ProxySettings => ({
   node: managers[0] ?? '',
   email: '',
   staging: true,
@@ -266,25 +277,25 @@ export const proxyIn = ({ proxy }: Edits, managers: readonly string[]): ProxySet
   ...proxy,
 })
 
-export interface Missing {
+export interface FormProblem {
   readonly text: string
-  /** Variables without a value, which can be left out at once. */
+  /** Variables without a value, which the user can omit with one click. */
   readonly variables: readonly string[]
 }
 
-export interface Given {
+export interface FormSnapshot {
   readonly dockerfile: string
   readonly variables: readonly Variable[]
   readonly edits: Edits
   readonly errors: FieldErrors
   readonly name: string
-  /** Another service is called so. */
+  /** Another service already has this name. */
   readonly isTaken: boolean
   readonly proxy: ProxySettings | null
 }
 
-/** What keeps an app from being created, in words; null where nothing does. */
-export function missingIn({
+/** Returns the first problem that prevents creating the app, or null. */
+export function findFormProblem({
   dockerfile,
   variables,
   edits,
@@ -292,31 +303,32 @@ export function missingIn({
   name,
   isTaken,
   proxy,
-}: Given): Missing | null {
-  const one = (text: string): Missing => ({ text, variables: [] })
-  if (name === '') return one('The app has no name')
-  if (isTaken) return one(`There is a service ${name} already`)
-  if (variables.some((each) => each.name.trim() === '')) return one('A variable has no name')
-  const variablesWithout = variables.filter(({ value }) => value === '').map((each) => each.name)
-  const [first, ...others] = variablesWithout
+}: FormSnapshot): FormProblem | null {
+  const problem = (text: string): FormProblem => ({ text, variables: [] })
+  if (name === '') return problem('The app has no name')
+  if (isTaken) return problem(`A service named ${name} already exists`)
+  if (variables.some((each) => each.name.trim() === '')) return problem('A variable has no name')
+  const emptyVariables = variables.filter(({ value }) => value === '').map((each) => each.name)
+  const [first, ...others] = emptyVariables
   if (first !== undefined) {
     const text =
       others.length === 0 ? `${first} has no value` : `${first} and ${others.length} more have no value`
-    return { text, variables: variablesWithout }
+    return { text, variables: emptyVariables }
   }
-  const sealed = variables.find(({ name: each, kind }) => kind !== 'value' && isForPages(each))
-  if (sealed !== undefined) return one(`${sealed.name} is written into the pages: it can only be a value`)
-  const secret = secretsUsed(dockerfile).find((each) => !edits.buildSecrets?.[each])
-  if (secret !== undefined) return one(`The build secret ${secret} has no value`)
-  if (proxy?.email === '') return one('Let’s Encrypt needs an e-mail address')
-  if (edits.registry === '') return one('The registry has no address')
+  const publicSecret = variables.find(({ name: each, kind }) => kind !== 'value' && isClientVariable(each))
+  if (publicSecret !== undefined)
+    return problem(`${publicSecret.name} is embedded in public pages, so it cannot be a secret`)
+  const secret = findBuildSecrets(dockerfile).find((each) => !edits.buildSecrets?.[each])
+  if (secret !== undefined) return problem(`The build secret ${secret} has no value`)
+  if (proxy?.email === '') return problem('Let’s Encrypt needs an email address')
+  if (edits.registry === '') return problem('The registry has no address')
   const error = Object.entries(errors).findLast(([path]) => !path.includes('.'))
   if (error === undefined) return null
   const [field, reason] = error
-  return one(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
+  return problem(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
 }
 
-/** Of the fields, by what the action calls them. */
+/** Form labels, keyed by action field. */
 const labels: Readonly<Record<string, string>> = {
   app: 'Name',
   port: 'Port',
@@ -344,26 +356,26 @@ export interface NewSecret {
   readonly text: string
 }
 
-export interface Secretive {
+export interface NewSecretsInput {
   readonly app: string
   readonly variables: readonly Variable[]
-  /** Of the secrets that the swarm has. */
+  /** Names of the swarm's existing secrets. */
   readonly names: readonly string[]
-  /** Those that were made for this app already. */
-  readonly made: readonly NewSecret[]
+  /** Secrets already created for this app. */
+  readonly created: readonly NewSecret[]
 }
 
-/** The secrets that an app needs to be made, each with a name that no other has. */
-export const newSecretsIn = ({ app, variables, names, made }: Secretive): NewSecret[] =>
+/** Returns the secrets to create for the app, each with a unique name. */
+export const planNewSecrets = ({ app, variables, names, created }: NewSecretsInput): NewSecret[] =>
   variables.flatMap(({ name: variable, kind, value: text }) => {
     if (kind !== 'newSecret' || text === '') return []
-    const known = made.find((each) => each.variable === variable && each.text === text)
-    const taken = new Set([...names, ...made.map(({ name }) => name)])
-    return [known ?? { variable, text, name: freeName(`${app}_${variable.toLowerCase()}`, taken) }]
+    const known = created.find((each) => each.variable === variable && each.text === text)
+    const taken = new Set([...names, ...created.map(({ name }) => name)])
+    return [known ?? { variable, text, name: findUnusedName(`${app}_${variable.toLowerCase()}`, taken) }]
   })
 
-function freeName(wanted: string, taken: ReadonlySet<string>): string {
-  const name = wanted.replaceAll(/[^\w.-]/g, '_').slice(0, 60)
+function findUnusedName(input: string, taken: ReadonlySet<string>): string {
+  const name = input.replaceAll(/[^\w.-]/g, '_').slice(0, 60)
   const numbered = (at: number): string => (taken.has(`${name}_${at}`) ? numbered(at + 1) : `${name}_${at}`)
   return taken.has(name) ? numbered(2) : name
 }

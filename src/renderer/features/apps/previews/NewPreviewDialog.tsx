@@ -1,4 +1,4 @@
-// Previews a branch or a pull request of one's choice.
+// Dialog for creating a preview of a branch or pull request.
 import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -9,9 +9,9 @@ import { errorData } from '../../../api/followStream.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
-import { unasked } from '../../actions/unasked.ts'
+import { placeholderAction } from '../../actions/placeholderAction.ts'
 import classes from '../Apps.module.css'
-import { placeIn } from '../appWords.ts'
+import { formatSource } from '../appDisplay.ts'
 import { RepositoryLogin } from '../RepositoryLogin.tsx'
 
 interface NewPreviewProps {
@@ -37,38 +37,38 @@ function NewPreviewDialog({
     queryFn: ({ signal }) => client.previews.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
     gcTime: 0,
-    // The commit of a fork stays the one that was chosen.
+    // Do not refetch, so that a fork's commit cannot change after the user has selected it.
     staleTime: Infinity,
   })
   const [chosen, setChosen] = useState<string | null>(null)
   const groups = useMemo(() => {
     const { branches = [], pullRequests = [] } = offers.data ?? {}
-    const wish = { kind: 'app.preview', app: app.name } as const
+    const action = { kind: 'app.preview', app: app.name } as const
     return [
       {
         group: 'Pull requests',
         items: pullRequests.map(({ number, title, by, isFork, commit }) => ({
-          // No branch has a space in its name.
+          // Branch names cannot contain spaces, so this cannot collide with one.
           value: `pull ${number}`,
           label: `#${number} ${title} (${by}${isFork ? ', from a fork' : ''})`,
-          wish: { ...wish, pullRequest: number, ...(isFork && { commit }) },
+          input: { ...action, pullRequest: number, ...(isFork && { commit }) },
         })),
       },
       {
         group: 'Branches',
-        items: branches.map((branch) => ({ value: branch, label: branch, wish: { ...wish, branch } })),
+        items: branches.map((branch) => ({ value: branch, label: branch, input: { ...action, branch } })),
       },
     ]
   }, [offers.data, app.name])
   const actions = useMemo<readonly [ActionInput]>(
     () => [
       groups
-        .flatMap<{ value: string; wish: ActionInput }>(({ items }) => items)
-        .find(({ value }) => value === chosen)?.wish ?? unasked,
+        .flatMap<{ value: string; input: ActionInput }>(({ items }) => items)
+        .find(({ value }) => value === chosen)?.input ?? placeholderAction,
     ],
     [groups, chosen],
   )
-  const refusal = offers.error === null || offers.isFetching ? null : errorData(offers.error)
+  const loadError = offers.error === null || offers.isFetching ? null : errorData(offers.error)
   const isEmpty = offers.data !== undefined && groups.every(({ items }) => items.length === 0)
   const retry = () => void offers.refetch()
   return (
@@ -77,12 +77,12 @@ function NewPreviewDialog({
       actions={actions}
       onClose={control.close}
       confirm="Create preview"
-      asked={actions[0] !== unasked}
-      onLookAgain={retry}
+      isReady={actions[0] !== placeholderAction}
+      onRecheck={retry}
     >
       <Select
         label="Branch or pull request"
-        description={placeIn({ ...app.source, ref: '' })}
+        description={formatSource({ ...app.source, ref: '' })}
         placeholder={
           offers.isFetching
             ? 'Reading the repository'
@@ -103,8 +103,8 @@ function NewPreviewDialog({
         data-autofocus
       />
       {offers.data?.problem && <p className={classes.faint}>{offers.data.problem}</p>}
-      {refusal !== null && <ErrorNotice error={refusal} onRetry={retry} />}
-      {refusal?.code === 'git.loginNeeded' && <RepositoryLogin url={app.source.url} onSaved={retry} />}
+      {loadError !== null && <ErrorNotice error={loadError} onRetry={retry} />}
+      {loadError?.code === 'git.loginNeeded' && <RepositoryLogin url={app.source.url} onSaved={retry} />}
     </ActionForm>
   )
 }

@@ -1,4 +1,4 @@
-// The webhook of the cluster, on the page of an app: where it is, and what came of its last delivery.
+// Shows the cluster's webhook URL and last delivery on an app's page.
 import { Button } from '@mantine/core'
 import type { App } from '../../../../shared/model/app.ts'
 import { useConnectionId } from '../../../api/cluster.ts'
@@ -8,11 +8,18 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import classes from '../Apps.module.css'
-import { Copied, LastDelivery, openWebhook, urlOf, useWebhook, useWebhookBlock } from './WebhookDialog.tsx'
+import {
+  CopyableText,
+  LastDelivery,
+  openWebhook,
+  urlOf,
+  useWebhook,
+  useWebhookBlock,
+} from './WebhookDialog.tsx'
 
 export function WebhookPanel({ app }: { readonly app: App }) {
-  const place = { connectionId: useConnectionId(), repository: app.source.url }
-  const { data: webhook, error, refetch } = useWebhook(place)
+  const target = { connectionId: useConnectionId(), repository: app.source.url }
+  const { data: webhook, error, refetch } = useWebhook(target)
   const blocked = useWebhookBlock()
   return (
     <Panel
@@ -24,7 +31,7 @@ export function WebhookPanel({ app }: { readonly app: App }) {
             size="xs"
             variant="default"
             aria-label="Set up the webhook"
-            onClick={() => openWebhook(place)}
+            onClick={() => openWebhook(target)}
           >
             Set up…
           </Button>
@@ -36,14 +43,14 @@ export function WebhookPanel({ app }: { readonly app: App }) {
         error === null && <LoadingRows label="Reading the webhook" rows={1} />
       ) : webhook.isOn ? (
         <>
-          <Copied text={urlOf(webhook)} label="Copy the address of the webhook" />
+          <CopyableText text={urlOf(webhook)} label="Copy webhook URL" />
           <LastDelivery webhook={webhook} />
         </>
       ) : (
         <p className={classes.faint}>
-          With a webhook, GitHub, GitLab or Gitea tells of new commits at once.
+          With a webhook, GitHub, GitLab or Gitea reports new commits immediately.
           {!webhook.isServed &&
-            ' The desktop app listens on no port: set it up in the pages of an always-on host.'}
+            ' The desktop app cannot receive webhooks. Set one up in the web interface of an always-on host.'}
         </p>
       )}
     </Panel>

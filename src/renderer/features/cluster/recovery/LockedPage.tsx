@@ -1,4 +1,4 @@
-// The manager waits for the unlock key since its engine started: enter it, use the kept one, or give the node up.
+// Shown for a locked manager. The user can enter the key, use the saved key or leave the swarm.
 import { Button, PasswordInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -14,37 +14,37 @@ import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { LeaveButton } from './LeaveButton.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
 import classes from './Recovery.module.css'
-import { Situation } from './Situation.tsx'
+import { ProblemLayout } from './ProblemLayout.tsx'
 
-export function LockedPage({ connection, onLookAgain }: ProblemPageProps) {
+export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
   return (
-    <Situation
+    <ProblemLayout
       connection={connection}
       status="hold"
       title={`The swarm on ${connection.name} is locked`}
-      why="Autolock is on and its engine was started again: until it is given the unlock key, this manager takes no part in the swarm and runs none of its tasks."
-      onLookAgain={onLookAgain}
+      description="Docker restarted with autolock on. Until you enter the unlock key, this manager cannot rejoin the swarm or run tasks."
+      onRefresh={onRefresh}
     >
-      <Panel title="Unlock it">
-        <UnlockForm connectionId={connection.id} onAccepted={onLookAgain} />
+      <Panel title="Unlock the manager">
+        <UnlockForm connectionId={connection.id} onAccepted={onRefresh} />
       </Panel>
-      <Panel title="The key is lost">
+      <Panel title="If you lost the key">
         <div className={classes.form}>
-          <p className={classes.why}>
-            An unlocked manager of the same swarm still shows it: docker swarm unlock-key, or its Cluster
-            page. Where no manager is unlocked, what they know is lost; a backup needs the key of its time
-            too. This machine can then only leave, and begin anew.
+          <p className={classes.description}>
+            Get it from any unlocked manager of this swarm, with docker swarm unlock-key or on its Cluster
+            page. If all managers are locked, the swarm state cannot be recovered, and backups also need their
+            original key. The only option then is to leave the swarm and start over.
           </p>
           <div className={classes.row}>
             <LeaveButton force />
           </div>
         </div>
       </Panel>
-    </Situation>
+    </ProblemLayout>
   )
 }
 
-// Asks for the unlock key, or offers the kept one; what was typed is forgotten as soon as it was taken.
+// The entered key is cleared as soon as it is accepted.
 
 interface UnlockFormProps {
   readonly connectionId: string
@@ -54,7 +54,7 @@ interface UnlockFormProps {
 function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
   const client = useClient()
   const blocked = useBlockedWithoutSwarm()
-  const kept = useQuery({
+  const hasSavedKey = useQuery({
     queryKey: [...keys.swarm(connectionId), 'keptKey'],
     queryFn: ({ signal }) => client.swarm.hasKeptUnlockKey({ connectionId }, { signal }),
   })
@@ -78,7 +78,7 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
   const submit = form.onSubmit(() => key !== '' && blocked === null && unlock('typed'))
   return (
     <form onSubmit={submit} className={classes.form} noValidate>
-      {kept.data === true && (
+      {hasSavedKey.data === true && (
         <div className={classes.row}>
           <DisabledReason reason={blocked}>
             <Button
@@ -86,27 +86,29 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
               disabled={busy === 'typed'}
               onClick={() => form.submit(() => unlock('kept'))}
             >
-              Unlock with the kept key
+              Unlock with the saved key
             </Button>
           </DisabledReason>
-          <span className={typography.note}>Swarmdeck keeps the unlock key of this swarm.</span>
+          <span className={typography.note}>This swarm’s unlock key is saved in Swarmdeck.</span>
         </div>
       )}
       <PasswordInput
-        label={kept.data === true ? 'Another unlock key' : 'Unlock key'}
+        label={hasSavedKey.data === true ? 'Another unlock key' : 'Unlock key'}
         placeholder="SWMKEY-1-…"
         {...form.text('key')}
         disabled={blocked !== null}
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the key' }}
       />
-      {form.failure !== null && <ErrorNotice error={form.failure} title="The manager stays locked." />}
+      {form.failure !== null && (
+        <ErrorNotice error={form.failure} title="The manager could not be unlocked." />
+      )}
       <CommandLine commands="docker swarm unlock" />
       <div className={classes.row}>
         <DisabledReason reason={blocked}>
           <Button
             type="submit"
-            {...(kept.data === true ? { variant: 'default' } : {})}
+            {...(hasSavedKey.data === true ? { variant: 'default' } : {})}
             disabled={key === '' || busy === 'kept'}
             loading={busy === 'typed'}
           >

@@ -1,24 +1,24 @@
-// What to do about a lost quorum, in order: first what loses nothing, last what does.
+// Shows the recovery steps in order, each with its commands and action button.
 import { Button } from '@mantine/core'
 import { useNavigate } from 'react-router'
 import { assertNever } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
-import type { ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
+import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
 import { address } from '../../../api/addresses.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
-import { useAct } from '../../actions/useAct.tsx'
+import { useActionDialog } from '../../actions/useActionDialog.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
-import { KeyedAction } from '../KeyedAction.tsx'
+import { RecoveryActionForm } from '../RecoveryActionForm.tsx'
 import { RestoreDialog } from '../RestoreDialog.tsx'
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 import { ConnectTo } from './ManagerList.tsx'
 import classes from './Recovery.module.css'
-import { useUnderWay } from './useUnderWay.ts'
+import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
 
 export interface RecoveryStepsProps {
   readonly connection: Connection
@@ -30,7 +30,7 @@ export function RecoverySteps({ connection, recovery }: RecoveryStepsProps) {
   const { steps, managers } = recovery
   if (steps.length === 0) return null
   return (
-    <Panel title="What to do, in order" flush>
+    <Panel title="Recovery steps" flush>
       <ol className={classes.steps}>
         {steps.map((step, index) => (
           <li
@@ -38,10 +38,10 @@ export function RecoverySteps({ connection, recovery }: RecoveryStepsProps) {
             className={classes.step}
             data-last-resort={step.kind === 'force' || undefined}
           >
-            <div className={classes.stepWords}>
+            <div className={classes.stepText}>
               <h3>{step.title}</h3>
               <p>{step.detail}</p>
-              <CommandLine commands={step.commands} label={`Commands of: ${step.title}`} />
+              <CommandLine commands={step.commands} label={`Commands for: ${step.title}`} />
             </div>
             <StepButton connection={connection} step={step} manager={managers[step.manager ?? -1]} />
           </li>
@@ -59,7 +59,7 @@ interface StepButtonProps {
 
 function StepButton({ connection, step, manager }: StepButtonProps) {
   const blocked = useBlockedWithoutSwarm()
-  const underWay = useUnderWay(connection.id)
+  const recoveryInProgress = useRecoveryInProgress(connection.id)
   const setup = useStartSetup()
   const navigate = useNavigate()
   const force = () =>
@@ -67,7 +67,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       <ForceNew
         connectionId={connection.id}
         control={control}
-        // What is to be done with the other machines stands there, once this one decides alone.
+        // The recovery page then explains what to do with the other nodes.
         onAccepted={() => void navigate(address.recovery(connection.id))}
       />
     ))
@@ -86,7 +86,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       )
     case 'restore':
       return (
-        <DisabledReason reason={blocked ?? underWay}>
+        <DisabledReason reason={blocked ?? recoveryInProgress}>
           <Button
             variant="default"
             onClick={() =>
@@ -103,7 +103,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       )
     case 'force':
       return (
-        <DisabledReason reason={blocked ?? underWay}>
+        <DisabledReason reason={blocked ?? recoveryInProgress}>
           <Button variant="default" color="red" onClick={force}>
             Force a new cluster…
           </Button>
@@ -113,7 +113,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       return (
         <DisabledReason reason={blocked}>
           <Button variant="default" loading={setup.busy} onClick={() => void setup.start(connection.id)}>
-            Add machines…
+            Add servers…
           </Button>
         </DisabledReason>
       )
@@ -134,13 +134,13 @@ const forceNew = { kind: 'swarm.forceNew' }
 
 function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
   return (
-    <KeyedAction
+    <RecoveryActionForm
       connectionId={connectionId}
       base={forceNew}
       control={control}
       confirm="Force new cluster"
-      usualAddress=""
-      keyNote="Only where autolock is on. Empty: the one that is kept here."
+      defaultAddress=""
+      keyNote="Needed only if autolock is on. Leave empty to use the saved key."
       onAccepted={() => {
         control.close()
         onAccepted()
@@ -149,18 +149,17 @@ function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
   )
 }
 
-// Starts the engine of a manager whose machine answers, or restarts one that takes no part in the swarm; over its link. Says
-// how that went the last time.
+// Starts or restarts Docker on a manager, and shows the result of the last attempt.
 
 interface StartEngineProps {
   readonly connection: Connection
-  readonly manager: ManagerOutlook
+  readonly manager: ManagerDiagnosis
 }
 
-/** Nothing where there is no link to run it over. */
+/** Renders nothing if there is no connection to the node. */
 function StartEngine({ connection, manager }: StartEngineProps) {
   const blocked = useBlockedWithoutSwarm()
-  const act = useAct(connection.id)
+  const act = useActionDialog(connection.id)
   const { nodeId, name, address } = manager
   const last = useSwarmOperations(connection.id).find(
     ({ action }) => action.kind === 'swarm.startEngine' && action.node === nodeId,
@@ -171,7 +170,7 @@ function StartEngine({ connection, manager }: StartEngineProps) {
   const outcome = last === undefined ? null : outcomeOf(last)
   return (
     <>
-      <DisabledReason reason={blocked ?? (isStarting ? 'Its engine is being started' : null)}>
+      <DisabledReason reason={blocked ?? (isStarting ? 'Docker is starting' : null)}>
         <Button
           size="xs"
           loading={isStarting}
@@ -184,7 +183,7 @@ function StartEngine({ connection, manager }: StartEngineProps) {
             })
           }
         >
-          {restart ? 'Restart engine…' : 'Start engine…'}
+          {restart ? 'Restart Docker…' : 'Start Docker…'}
         </Button>
       </DisabledReason>
       {outcome !== null && (
@@ -196,6 +195,5 @@ function StartEngine({ connection, manager }: StartEngineProps) {
   )
 }
 
-/** How the last try stands, as long as the manager still needs one. */
 const outcomeOf = ({ state, detail, error }: Operation): string =>
   state === 'failed' ? (error?.message ?? detail) : detail

@@ -1,96 +1,106 @@
-// Which managers of a swarm are up, and what brings a majority of them back. Looks again by itself.
+// Shows which managers are up and how to restore quorum.
 import { useQuery } from '@tanstack/react-query'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
-import type { ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
+import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { recoveryQuery } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
-import { QuorumComb } from '../../../ui/QuorumComb.tsx'
+import { QuorumDiagram } from '../../../ui/QuorumDiagram.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import typography from '../../../ui/typography.module.css'
-import { withoutCommonPart } from '../../overview/shortNames.ts'
+import { stripCommonPrefix } from '../../overview/shortNames.ts'
 import { hostOf } from './advertise.ts'
 import { ManagerList } from './ManagerList.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
-import { isUp, quorumSentence } from './outlookWords.ts'
+import { isUp, describeQuorum } from './managerStatus.ts'
 import { RecoverySteps } from './RecoverySteps.tsx'
-import { Situation, type SituationProps } from './Situation.tsx'
+import { ProblemLayout, type ProblemLayoutProps } from './ProblemLayout.tsx'
 import classes from './Recovery.module.css'
 
-/** Machines come back by themselves; milliseconds. */
-const againMs = 4_000
+/** Managers can recover without user action, so keep polling. */
+const POLL_INTERVAL_MS = 4_000
 
 export interface RecoveryViewProps extends ProblemPageProps {
-  /** Stands in the place of a page, because the swarm itself said so. */
+  /** True if Docker has already reported that quorum is lost. */
   readonly isKnownLost?: boolean
-  /** Why there is no cluster to show, where that is not the lost quorum. */
+  /** Set if the cluster failed to load for a reason other than lost quorum. */
   readonly problem?: AppErrorData
 }
 
-export function RecoveryView({ connection, onLookAgain, isKnownLost = true, problem }: RecoveryViewProps) {
+export function RecoveryView({ connection, onRefresh, isKnownLost = true, problem }: RecoveryViewProps) {
   const client = useClient()
   const { data, error, refetch } = useQuery({
     ...recoveryQuery(client, connection.id),
-    refetchInterval: againMs,
+    refetchInterval: POLL_INTERVAL_MS,
   })
   const refused = (data?.managers ?? []).filter(({ state }) => state === 'loginRefused')
-  const look = async () => {
-    onLookAgain()
-    // A login that was refused is offered again only by hand: machines shut out whoever fails too often.
+  const refresh = async () => {
+    onRefresh()
+    // Retry rejected logins only on request, because servers may ban clients after repeated failures.
     await Promise.allSettled(
       refused.map(({ nodeId }) => client.nodes.testLink({ connectionId: connection.id, node: nodeId })),
     )
     await refetch()
   }
   return (
-    <Situation
+    <ProblemLayout
       connection={connection}
       {...(problem === undefined
-        ? headOf(connection.name, data?.quorum ?? (isKnownLost ? false : null))
-        : troubleHead(connection.name))}
-      onLookAgain={look}
+        ? quorumHeader(connection.name, data?.quorum ?? (isKnownLost ? false : null))
+        : errorHeader(connection.name))}
+      onRefresh={refresh}
     >
       {problem !== undefined && <ErrorNotice error={problem} />}
-      {data === undefined && error === null && <LoadingRows label="Asking each manager" rows={6} />}
+      {data === undefined && error === null && <LoadingRows label="Checking each manager" rows={6} />}
       {error !== null && (
         <ErrorNotice
           error={errorData(error)}
-          title="The managers could not be asked."
-          onRetry={() => void look()}
+          title="The managers could not be checked."
+          onRetry={() => void refresh()}
         />
       )}
       {data !== undefined && <Managers connection={connection} recovery={data} />}
       {data !== undefined && <RecoverySteps connection={connection} recovery={data} />}
-    </Situation>
+    </ProblemLayout>
   )
 }
 
 /** @param quorum null while it is not known */
-function headOf(name: string, quorum: boolean | null): Pick<SituationProps, 'status' | 'title' | 'why'> {
+function quorumHeader(
+  name: string,
+  quorum: boolean | null,
+): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> {
   if (quorum === null) {
-    return { status: 'busy', title: `The managers of ${name}`, why: 'Each of them is asked over its link.' }
+    return {
+      status: 'busy',
+      title: `Managers of ${name}`,
+      description: 'Swarmdeck is checking each manager directly.',
+    }
   }
   return quorum
     ? {
         status: 'ok',
-        title: `${name} has its quorum`,
-        why: 'A majority of the managers is up, so the swarm decides and heals by itself.',
+        title: `${name} has quorum`,
+        description:
+          'A majority of the managers is up, so the swarm accepts changes and replaces failed tasks.',
       }
     : {
         status: 'bad',
-        title: `${name} has lost its quorum`,
-        why: 'Running tasks keep running, but nothing can be changed and failed tasks are not replaced until a majority of the managers is up again.',
+        title: `${name} has lost quorum`,
+        description:
+          'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
       }
 }
 
-const troubleHead = (name: string): Pick<SituationProps, 'status' | 'title' | 'why'> => ({
+const errorHeader = (name: string): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> => ({
   status: 'bad',
   title: `${name} cannot be shown`,
-  why: 'Its engine answers, but gives no cluster to show. What its managers say tells whether one of them has to be mended.',
+  description:
+    'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
 })
 
 function Managers({
@@ -101,7 +111,7 @@ function Managers({
   readonly recovery: Recovery
 }) {
   const { managers, asOf, quorum } = recovery
-  const shortNames = withoutCommonPart(
+  const shortNames = stripCommonPrefix(
     managers.map((each) => ({
       id: keyOf(each),
       hostname: each.name === '' ? hostOf(each.address) : each.name,
@@ -119,22 +129,22 @@ function Managers({
       flush
     >
       <div className={classes.quorum}>
-        <QuorumComb
+        <QuorumDiagram
           managers={managers.map((each) => ({
             id: keyOf(each),
             name: shortNames.get(keyOf(each)) ?? '',
             leader: false,
-            // Where the swarm decides, one that merely cannot be asked from here is not called lost.
+            // With quorum, a manager that Swarmdeck cannot check is probably still up.
             reachable: isUp(each) || (quorum && ['unknown', 'loginRefused'].includes(each.state)),
             note: isUp(each) ? 'up' : '?',
           }))}
         />
-        <p>{quorumSentence(recovery)}</p>
+        <p>{describeQuorum(recovery)}</p>
       </div>
       <ManagerList connection={connection} managers={managers} />
     </Panel>
   )
 }
 
-/** Of some only the address is known. */
-const keyOf = ({ nodeId, address }: ManagerOutlook): string => `${nodeId} ${address}`
+/** Some managers have no known node ID. */
+const keyOf = ({ nodeId, address }: ManagerDiagnosis): string => `${nodeId} ${address}`

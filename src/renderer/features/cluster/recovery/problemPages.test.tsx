@@ -1,4 +1,4 @@
-// What stands in the place of the pages where there is no swarm to show: create or join one, unlock, reach a manager.
+// The pages shown when a node is not in a swarm, is a worker, is locked or has lost quorum.
 import { cleanup, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
@@ -7,15 +7,15 @@ import type { SshEndpoint } from '../../../../shared/model/connection.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
-} from '../../../../testing/renderer/testCluster.tsx'
+  renderCluster,
+  type FakeHandlers,
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../../testing/renderer/previewFixture.ts'
 import { ClusterProblem } from '../../frame/ClusterProblem.tsx'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
-const over = (host: string): SshEndpoint => ({
+const sshEndpoint = (host: string): SshEndpoint => ({
   kind: 'ssh',
   host,
   port: 22,
@@ -26,25 +26,25 @@ const over = (host: string): SshEndpoint => ({
 })
 const token = 'SWMTKN-1-3p9k5whole-x7q2secret'
 const key = 'SWMKEY-1-abcdefghijklmnopqrstuvwxyz'
-const answers: Answers = {
+const answers: FakeHandlers = {
   'actions.preview': ({ action }: { action: { kind: string } }) =>
     action.kind === 'swarm.init'
       ? preview({ title: 'Create a swarm?', confirm: 'Create swarm' })
-      : preview({ title: 'Go on?', confirm: 'Go on' }),
+      : preview({ title: 'Continue?', confirm: 'Continue' }),
   'actions.run': () => operation({ action: { kind: 'swarm.leave', force: false }, state: 'converged' }),
 }
 
-function show(code: ErrorCode, extra: Answers = {}, part: Parameters<typeof connection>[0] = {}) {
-  const problem = new AppError(code, 'The engine says so.').toData()
-  const saved = connection({ endpoint: over('10.20.0.11'), ...part })
-  let looked = 0
-  const drawn = drawCluster(
-    <ClusterProblem problem={problem} connection={saved} onRetry={() => (looked += 1)} />,
-    { answers: { ...answers, ...extra }, picture: { connection: saved, problem, synced: false, nodes: [] } },
+function show(code: ErrorCode, extra: FakeHandlers = {}, overrides: Parameters<typeof connection>[0] = {}) {
+  const problem = new AppError(code, 'Docker reported an error.').toData()
+  const saved = connection({ endpoint: sshEndpoint('10.20.0.11'), ...overrides })
+  let refreshCount = 0
+  const view = renderCluster(
+    <ClusterProblem problem={problem} connection={saved} onRetry={() => (refreshCount += 1)} />,
+    { answers: { ...answers, ...extra }, snapshot: { connection: saved, problem, synced: false, nodes: [] } },
   )
-  return { ...drawn, looked: () => looked }
+  return { ...view, looked: () => refreshCount }
 }
-const ran = (drawn: ReturnType<typeof show>) => drawn.inputsOf('actions.run')
+const runInputs = (view: ReturnType<typeof show>) => view.inputsOf('actions.run')
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 const confirm = async (name: string) => {
   const button = await screen.findByRole('button', { name })
@@ -52,33 +52,37 @@ const confirm = async (name: string) => {
   await userEvent.click(button)
 }
 
-describe('an engine in no swarm', () => {
-  it('offers every way into one', async () => {
+describe('a server that is not in a swarm', () => {
+  it('offers to create, join, set up or restore a swarm', async () => {
     show('swarm.none')
-    expect(screen.getByRole('heading', { level: 1, name: 'This engine is in no swarm' })).toBeVisible()
+    expect(screen.getByRole('heading', { level: 1, name: 'This server is not in a swarm' })).toBeVisible()
     expect(screen.getAllByRole('heading', { level: 3 })).toHaveLength(4)
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('becomes a swarm with the address it is reached at, though there is none to show yet', async () => {
-    const drawn = show('swarm.none')
+  it('creates a swarm that advertises the address of the connection', async () => {
+    const view = show('swarm.none')
     await press('Create a swarm…')
-    expect(await screen.findByRole('combobox', { name: /Address that the other nodes/ })).toHaveValue(
-      '10.20.0.11',
-    )
+    expect(await screen.findByRole('combobox', { name: /Advertise address/ })).toHaveValue('10.20.0.11')
     await screen.findByText('Something follows.')
     expect(await accessibilityFindings()).toEqual([])
     await confirm('Create swarm')
     await waitFor(() =>
-      expect(ran(drawn)).toMatchObject([{ action: { kind: 'swarm.init', advertiseAddr: '10.20.0.11' } }]),
+      expect(runInputs(view)).toMatchObject([
+        { action: { kind: 'swarm.init', advertiseAddr: '10.20.0.11' } },
+      ]),
     )
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
 
-  it('offers the addresses that the machine has, and keeps what was typed', async () => {
-    show('swarm.none', { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] }, { endpoint: over('node1') })
+  it('suggests the addresses of the host without overwriting user input', async () => {
+    show(
+      'swarm.none',
+      { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] },
+      { endpoint: sshEndpoint('node1') },
+    )
     await press('Create a swarm…')
-    const field = await screen.findByRole('combobox', { name: /Address that the other nodes/ })
+    const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     await waitFor(() => expect(field).toHaveValue('10.0.0.5'))
     await userEvent.clear(field)
     expect(field).toHaveValue('')
@@ -88,59 +92,59 @@ describe('an engine in no swarm', () => {
     ])
   })
 
-  it('refuses at the field what is no address, and asks nothing meanwhile', async () => {
-    const drawn = show('swarm.none', {}, { endpoint: over('node1.example.com') })
+  it('shows a field error for an invalid address and requests no preview', async () => {
+    const view = show('swarm.none', {}, { endpoint: sshEndpoint('node1.example.com') })
     await press('Create a swarm…')
-    const field = await screen.findByRole('combobox', { name: /Address that the other nodes/ })
+    const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     expect(field).toHaveValue('')
-    // At once: on a busy machine, a preview would be asked for the beginning
+    // Paste instead of typing. On a slow test runner, a valid prefix would trigger a preview.
     await userEvent.click(field)
     await userEvent.paste('http://x')
-    expect(await screen.findByText(/An address holds no spaces or slashes/)).toBeVisible()
+    expect(await screen.findByText(/Enter an address without spaces or slashes/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Create swarm' })).toBeDisabled()
-    expect(drawn.inputsOf('actions.preview')).toEqual([])
+    expect(view.inputsOf('actions.preview')).toEqual([])
   })
 
-  it('shows the key of a swarm made with autolock before it lets go', async () => {
-    const drawn = show('swarm.none', { 'swarm.unlockKey': () => ({ key }) })
+  it('shows the unlock key before closing if autolock is on', async () => {
+    const view = show('swarm.none', { 'swarm.unlockKey': () => ({ key }) })
     await press('Create a swarm…')
     await userEvent.click(await screen.findByRole('switch', { name: /Autolock/ }))
     await confirm('Create swarm')
     expect(await screen.findByText(key)).toBeVisible()
-    expect(drawn.kept()).not.toContain(key)
+    expect(view.dumpCache()).not.toContain(key)
     expect(screen.getByRole('button', { name: 'Close' })).toBeDisabled()
   })
 
-  it('joins with a pasted line; its token is neither shown nor kept', async () => {
+  it('joins with a pasted command without showing or caching the token', async () => {
     const user = userEvent.setup()
-    const drawn = show('swarm.none')
+    const view = show('swarm.none')
     await press('Join a swarm…')
     await user.click(await screen.findByRole('textbox', { name: /Address of a manager/ }))
     await user.paste(`docker swarm join --token ${token} 10.20.0.12:2377`)
     expect(screen.getByRole('textbox', { name: /Address of a manager/ })).toHaveValue('10.20.0.12:2377')
     expect(screen.getByLabelText(/Join token/)).toHaveAttribute('type', 'password')
     await screen.findByText('Something follows.')
-    expect(drawn.kept()).toContain('SWMTKN-1-…')
-    expect(drawn.kept()).not.toContain('x7q2secret')
-    await confirm('Go on')
+    expect(view.dumpCache()).toContain('SWMTKN-1-…')
+    expect(view.dumpCache()).not.toContain('x7q2secret')
+    await confirm('Continue')
     await waitFor(() =>
-      expect(ran(drawn)).toMatchObject([
+      expect(runInputs(view)).toMatchObject([
         { action: { kind: 'swarm.join', joinToken: token, remoteAddrs: ['10.20.0.12:2377'] } },
       ]),
     )
   })
 
-  it('says which token is none', async () => {
+  it('rejects a malformed token', async () => {
     show('swarm.none')
     await press('Join a swarm…')
     await userEvent.type(await screen.findByLabelText(/Join token/), 'abc')
-    expect(await screen.findByText(/A join token reads SWMTKN-1-…/)).toBeVisible()
+    expect(await screen.findByText(/A join token starts with SWMTKN-1-/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('makes no new swarm while another is being brought back there', async () => {
-    const drawn = show('swarm.none')
-    drawn.operate(operation({ action: { kind: 'swarm.forceNew' } }))
+  it('disables create, join and restore during a recovery', async () => {
+    const view = show('swarm.none')
+    view.emitOperation(operation({ action: { kind: 'swarm.forceNew' } }))
     for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
       await waitFor(() =>
         expect(screen.getByRole('button', { name })).toHaveAccessibleDescription(
@@ -150,7 +154,7 @@ describe('an engine in no swarm', () => {
     }
   })
 
-  it('is left as it is by a read-only connection, and says why', async () => {
+  it('disables changes with a reason on a read-only connection', async () => {
     show('swarm.none', {}, { readOnly: true })
     for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
       const button = screen.getByRole('button', { name })
@@ -169,18 +173,18 @@ describe('a worker', () => {
       name: '',
       address: '10.20.0.12:2377',
       state: 'unreachable',
-      detail: 'No answer.',
+      detail: 'No response.',
     }),
   ]
 
-  it('names its managers and opens the way to one with the login at hand', async () => {
+  it('lists its managers and offers to connect to one with the current login', async () => {
     show(
       'swarm.notManager',
       { 'swarm.recovery': () => recovery({ managers, steps: [], quorum: true }) },
       { name: 'w1' },
     )
     expect(screen.getByRole('heading', { level: 1, name: 'w1 is a worker, not a manager' })).toBeVisible()
-    expect(await screen.findByText('No answer.')).toBeVisible()
+    expect(await screen.findByText('No response.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await press('Connect to 10.20.0.12:2377…')
     const form = within(await screen.findByRole('dialog'))
@@ -189,23 +193,25 @@ describe('a worker', () => {
   })
 
   it('leaves without force', async () => {
-    const drawn = show('swarm.notManager', { 'swarm.recovery': () => recovery({ managers }) })
+    const view = show('swarm.notManager', { 'swarm.recovery': () => recovery({ managers }) })
     await press('Leave swarm…')
-    await confirm('Go on')
-    await waitFor(() => expect(ran(drawn)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]))
+    await confirm('Continue')
+    await waitFor(() =>
+      expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]),
+    )
   })
 
-  it('says so where it does not know its managers', async () => {
+  it('shows an error if its managers cannot be loaded', async () => {
     show('swarm.notManager', {
       'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No list.')),
     })
-    expect(await screen.findByText('Its managers could not be read.')).toBeVisible()
+    expect(await screen.findByText('The managers could not be loaded.')).toBeVisible()
   })
 })
 
 describe('a locked manager', () => {
-  it('is unlocked with the typed key, which is gone from the page then', async () => {
-    const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => false })
+  it('is unlocked with the entered key, which is then cleared', async () => {
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => false })
     const field = await screen.findByLabelText('Unlock key')
     expect(field).toHaveAttribute('type', 'password')
     expect(await accessibilityFindings()).toEqual([])
@@ -213,65 +219,63 @@ describe('a locked manager', () => {
     await userEvent.paste(` ${key} `)
     await press('Unlock swarm')
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock', key } }]),
+      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock', key } }]),
     )
     await waitFor(() => expect(field).toHaveValue(''))
-    expect(drawn.kept()).not.toContain(key)
-    expect(drawn.looked()).toBe(1)
+    expect(view.dumpCache()).not.toContain(key)
+    expect(view.looked()).toBe(1)
   })
 
-  it('is unlocked with the kept key without showing it', async () => {
-    const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
-    await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the kept key' }))
+  it('is unlocked with the saved key without showing it', async () => {
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
+    await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the saved key' }))
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock' } }]),
+      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock' } }]),
     )
   })
 
-  it('says which key is wrong, and keeps what was typed to correct it', async () => {
+  it('reports an incorrect key and keeps the input', async () => {
     show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
-      'actions.run': () => Promise.reject(new AppError('swarm.unlockKeyWrong', 'This key does not fit.')),
+      'actions.run': () => Promise.reject(new AppError('swarm.unlockKeyWrong', 'The key is incorrect.')),
     })
     await userEvent.click(await screen.findByLabelText('Unlock key'))
     await userEvent.paste(key)
     await press('Unlock swarm')
-    expect(await screen.findByText('This key does not fit.')).toBeVisible()
+    expect(await screen.findByText('The key is incorrect.')).toBeVisible()
     expect(screen.getByLabelText('Unlock key')).toHaveValue(key)
   })
 
-  it('leaves only by the typed name, which main is told too: it may be the last one', async () => {
-    const drawn = show('swarm.locked', {
+  it('requires and sends the typed name to leave, since it may be the last manager', async () => {
+    const view = show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
-      'actions.preview': () => preview({ title: 'Go on?', confirm: 'Go on', typedName: 'prod' }),
+      'actions.preview': () => preview({ title: 'Continue?', confirm: 'Continue', typedName: 'prod' }),
     })
     await press('Leave swarm…')
     await userEvent.type(await screen.findByRole('textbox', { name: 'Type prod to confirm' }), 'prod')
-    await confirm('Go on')
+    await confirm('Continue')
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([
+      expect(runInputs(view)).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.leave', force: true, typedName: 'prod' } },
       ]),
     )
   })
 
-  it('stays locked to a read-only connection, and says why', async () => {
-    const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true }, { readOnly: true })
-    const button = await screen.findByRole('button', { name: 'Unlock with the kept key' })
+  it('cannot be unlocked on a read-only connection', async () => {
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true }, { readOnly: true })
+    const button = await screen.findByRole('button', { name: 'Unlock with the saved key' })
     expect(button).toHaveAccessibleDescription('This connection is read-only')
     await userEvent.click(button)
-    expect(ran(drawn)).toEqual([])
+    expect(runInputs(view)).toEqual([])
   })
 })
 
 describe('a lost quorum', () => {
-  it('shows who is up and what to do, in order, the last resort last', async () => {
+  it('shows manager status and the recovery steps in order', async () => {
     show('swarm.noQuorum', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
-    expect(await screen.findByRole('heading', { level: 1, name: 'prod has lost its quorum' })).toBeVisible()
-    expect(await screen.findByText('1 of 3 managers is up; 2 are needed to decide anything.')).toBeVisible()
-    const steps = within(screen.getByRole('region', { name: 'What to do, in order' })).getAllByRole(
-      'listitem',
-    )
+    expect(await screen.findByRole('heading', { level: 1, name: 'prod has lost quorum' })).toBeVisible()
+    expect(await screen.findByText('1 of 3 managers is up; 2 are needed for quorum.')).toBeVisible()
+    const steps = within(screen.getByRole('region', { name: 'Recovery steps' })).getAllByRole('listitem')
     expect(steps.map((step) => within(step).getByRole('heading').textContent)).toEqual([
       'Start the engine on node2',
       'Restore a backup',
@@ -281,17 +285,17 @@ describe('a lost quorum', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('is looked at again on request', async () => {
-    const drawn = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
+  it('is checked again on request', async () => {
+    const view = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
     await screen.findByText(/managers is up/)
-    const before = drawn.inputsOf('swarm.recovery').length
-    await press('Look again')
-    await waitFor(() => expect(drawn.inputsOf('swarm.recovery').length).toBeGreaterThan(before))
-    expect(drawn.looked()).toBe(1)
+    const before = view.inputsOf('swarm.recovery').length
+    await press('Check again')
+    await waitFor(() => expect(view.inputsOf('swarm.recovery').length).toBeGreaterThan(before))
+    expect(view.looked()).toBe(1)
   })
 
-  it('forces a new cluster only after the typed name, and then goes where the rest is said', async () => {
-    const drawn = show('swarm.noQuorum', {
+  it('requires the typed name to force a new cluster, then opens the recovery page', async () => {
+    const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () =>
         preview({
@@ -308,48 +312,48 @@ describe('a lost quorum', () => {
     expect(await accessibilityFindings()).toEqual([])
     await confirm('Force new cluster')
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.forceNew' } }]),
+      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.forceNew' } }]),
     )
-    await waitFor(() => expect(drawn.path()).toBe('/c/c1/cluster/recovery'))
+    await waitFor(() => expect(view.path()).toBe('/c/c1/cluster/recovery'))
   })
 
-  it('starts the engine of a manager over its link after asking, and says how that went', async () => {
-    const drawn = show('swarm.noQuorum', {
+  it('starts Docker on a manager after confirmation and shows the result', async () => {
+    const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () => preview({ title: 'Start the engine of node2?', confirm: 'Start engine' }),
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'Start engine…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Start Docker…' }))
     await confirm('Start engine')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2' } as const
-    await waitFor(() => expect(ran(drawn)).toEqual([{ connectionId: 'c1', action }]))
-    const said = 'The engine of node2 does not start: no space left on device.'
-    const error = { code: 'docker.notRunning', message: said, hint: 'Free some.', retryable: true } as const
-    drawn.operate(operation({ action, state: 'failed', detail: said, error }))
-    expect(await screen.findByRole('status')).toHaveTextContent(said)
+    await waitFor(() => expect(runInputs(view)).toEqual([{ connectionId: 'c1', action }]))
+    const message = 'The engine of node2 does not start: no space left on device.'
+    const error = { code: 'docker.notRunning', message, hint: 'Free some.', retryable: true } as const
+    view.emitOperation(operation({ action, state: 'failed', detail: message, error }))
+    expect(await screen.findByRole('status')).toHaveTextContent(message)
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('starts no engine from a read-only connection, and restarts one that runs without its part in the swarm', async () => {
+  it('disables starting Docker when read-only, and offers a restart for a node that dropped out', async () => {
     show('swarm.noQuorum', { 'swarm.recovery': () => recovery() }, { readOnly: true })
-    expect(await screen.findByRole('button', { name: 'Start engine…' })).toHaveAccessibleDescription(
+    expect(await screen.findByRole('button', { name: 'Start Docker…' })).toHaveAccessibleDescription(
       'This connection is read-only',
     )
     const [, second] = recovery().managers
     const broken = { ...second, state: 'partDown', error: null } as const
     cleanup()
-    const drawn = show('swarm.noQuorum', {
+    const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery({ managers: [manager(), manager(broken)] }),
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'Restart engine…' }))
-    await confirm('Go on')
+    await userEvent.click(await screen.findByRole('button', { name: 'Restart Docker…' }))
+    await confirm('Continue')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2', restart: true }
-    await waitFor(() => expect(ran(drawn)).toEqual([{ connectionId: 'c1', action }]))
+    await waitFor(() => expect(runInputs(view)).toEqual([{ connectionId: 'c1', action }]))
   })
 
-  it('begins nothing else while a new cluster is being forced', async () => {
-    const drawn = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
+  it('disables other recovery actions while a new cluster is being forced', async () => {
+    const view = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
     await screen.findByText(/managers is up/)
-    drawn.operate(operation({ action: { kind: 'swarm.forceNew' } }))
+    view.emitOperation(operation({ action: { kind: 'swarm.forceNew' } }))
     await waitFor(() =>
       expect(screen.getByRole('button', { name: 'Force a new cluster…' })).toHaveAccessibleDescription(
         'A new cluster is being forced',
@@ -358,28 +362,28 @@ describe('a lost quorum', () => {
     expect(screen.getByRole('button', { name: 'Restore a backup…' })).toHaveAttribute('aria-disabled', 'true')
   })
 
-  it('says so where the managers cannot be asked', async () => {
+  it('shows an error if the managers cannot be checked', async () => {
     show('swarm.noQuorum', {
-      'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No answer.')),
+      'swarm.recovery': () => Promise.reject(new AppError('engine.invalid', 'No response.')),
     })
-    expect(await screen.findByText('The managers could not be asked.')).toBeVisible()
+    expect(await screen.findByText('The managers could not be checked.')).toBeVisible()
     expect(screen.getByRole('button', { name: 'Retry' })).toBeVisible()
   })
 })
 
-it('a manager whose part in the swarm does not run: why, and the way to a restore', async () => {
-  const drawn = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
+it('shows the error and offers a restore for a manager that dropped out of its swarm', async () => {
+  const view = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
   expect(screen.getByRole('heading', { level: 1, name: 'prod cannot be shown' })).toBeVisible()
-  expect(screen.getByRole('alert')).toHaveTextContent('The engine says so.')
+  expect(screen.getByRole('alert')).toHaveTextContent('Docker reported an error.')
   expect(await screen.findByRole('button', { name: 'Restore a backup…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  await press('Look again')
-  expect(drawn.looked()).toBe(1)
+  await press('Check again')
+  expect(view.looked()).toBe(1)
 })
 
-it('any other trouble is said as it is, with the way to the connection', async () => {
-  const drawn = show('timeout', {}, { name: 'prod' })
+it('shows any other error with a retry button', async () => {
+  const view = show('timeout', {}, { name: 'prod' })
   expect(screen.getByText('prod cannot be shown.')).toBeVisible()
-  await press('Read again')
-  expect(drawn.looked()).toBe(1)
+  await press('Retry')
+  expect(view.looked()).toBe(1)
 })

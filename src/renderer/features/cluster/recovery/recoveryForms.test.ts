@@ -1,11 +1,10 @@
-// The forms and words for an engine without a swarm: what is read of what was typed, and where another manager is.
 import { describe, expect, it } from 'vitest'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
-import { advertiseOf, hostOf } from './advertise.ts'
+import { suggestAdvertiseAddress, hostOf } from './advertise.ts'
 import { emptyInit, readInit } from './InitDialog.tsx'
-import { emptyJoin, joinLineOf, readJoin } from './NoSwarmPage.tsx'
-import { managerPlace, savedFor } from './managerPlace.ts'
-import { quorumSentence } from './outlookWords.ts'
+import { emptyJoin, parseJoinCommand, readJoin } from './NoSwarmPage.tsx'
+import { suggestManagerConnection, findSavedConnection } from './managerConnection.ts'
+import { describeQuorum } from './managerStatus.ts'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
 const ssh = (host: string) => ({
@@ -19,23 +18,23 @@ const ssh = (host: string) => ({
 })
 
 describe('creating a swarm', () => {
-  it('offers the address that the connection goes to, where it is one', () => {
-    expect(advertiseOf({ endpoint: ssh('10.20.0.11') }, [])).toBe('10.20.0.11')
-    expect(advertiseOf({ endpoint: ssh('fd00::11') }, [])).toBe('fd00::11')
-    expect(advertiseOf({ endpoint: ssh('node1.example.com') }, [])).toBe('')
-    expect(advertiseOf({ endpoint: ssh('127.0.0.1') }, [])).toBe('')
-    expect(advertiseOf(connection(), [])).toBe('')
+  it('suggests the connection host if it is a non-loopback IP address', () => {
+    expect(suggestAdvertiseAddress({ endpoint: ssh('10.20.0.11') }, [])).toBe('10.20.0.11')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('fd00::11') }, [])).toBe('fd00::11')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('node1.example.com') }, [])).toBe('')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('127.0.0.1') }, [])).toBe('')
+    expect(suggestAdvertiseAddress(connection(), [])).toBe('')
   })
 
-  it('offers what is the machine’s own, where a router or a name stands before it', () => {
-    const own = ['10.20.0.11', '192.168.7.5']
-    expect(advertiseOf({ endpoint: ssh('192.168.7.5') }, own)).toBe('192.168.7.5')
-    expect(advertiseOf({ endpoint: ssh('203.0.113.9') }, own)).toBe('10.20.0.11')
-    expect(advertiseOf({ endpoint: ssh('node1.example.com') }, own)).toBe('10.20.0.11')
-    expect(advertiseOf(connection(), own)).toBe('10.20.0.11')
+  it('suggests an address of the server if the connection uses NAT or a hostname', () => {
+    const hostAddresses = ['10.20.0.11', '192.168.7.5']
+    expect(suggestAdvertiseAddress({ endpoint: ssh('192.168.7.5') }, hostAddresses)).toBe('192.168.7.5')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('203.0.113.9') }, hostAddresses)).toBe('10.20.0.11')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('node1.example.com') }, hostAddresses)).toBe('10.20.0.11')
+    expect(suggestAdvertiseAddress(connection(), hostAddresses)).toBe('10.20.0.11')
   })
 
-  it('leaves to the engine what was left empty', () => {
+  it('omits empty fields so that Docker uses its defaults', () => {
     expect(readInit({ ...emptyInit, advertiseAddr: '10.0.0.1' })).toEqual({
       data: {
         kind: 'swarm.init',
@@ -47,56 +46,66 @@ describe('creating a swarm', () => {
     })
   })
 
-  it('takes pools parted by commas or spaces', () => {
-    const read = readInit({
+  it('accepts pools separated by commas or spaces', () => {
+    const result = readInit({
       ...emptyInit,
       advertiseAddr: '10.0.0.1',
       pools: '10.10.0.0/16, 10.11.0.0/16',
       subnetSize: '26',
     })
-    expect(read).toMatchObject({
+    expect(result).toMatchObject({
       data: { defaultAddrPool: ['10.10.0.0/16', '10.11.0.0/16'], subnetSize: 26 },
     })
   })
 
   it.each([
     [{ advertiseAddr: '' }, 'advertiseAddr', 'Enter an address.'],
-    [{ advertiseAddr: 'http://x' }, 'advertiseAddr', /holds no spaces or slashes/],
+    [{ advertiseAddr: 'http://x' }, 'advertiseAddr', /without spaces or slashes/],
     [{ dataPathPort: '80' }, 'dataPathPort', /between 1024 and 49151/],
-    [{ pools: '10.0.0.0' }, 'defaultAddrPool', '10.0.0.0 is no pool: it reads like 10.0.0.0/8.'],
-    [{ subnetSize: '99' }, 'subnetSize', 'At most 32.'],
-  ])('refuses %o at its field', (part, field, reason) => {
-    const read = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...part })
-    expect(read.errors?.[field]).toEqual(typeof reason === 'string' ? reason : expect.stringMatching(reason))
+    [
+      { pools: '10.0.0.0' },
+      'defaultAddrPool',
+      '10.0.0.0 is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.',
+    ],
+    [{ subnetSize: '99' }, 'subnetSize', 'Must be at most 32.'],
+  ])('rejects %o with a field error', (overrides, field, reason) => {
+    const result = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...overrides })
+    expect(result.errors?.[field]).toEqual(
+      typeof reason === 'string' ? reason : expect.stringMatching(reason),
+    )
   })
 })
 
 describe('joining a swarm', () => {
   const token = 'SWMTKN-1-abc123-def456'
 
-  it('takes the whole line that docker prints', () => {
-    expect(joinLineOf(`    docker swarm join --token ${token} 10.0.0.1:2377\n`)).toEqual({
+  it('parses the join command that Docker prints', () => {
+    expect(parseJoinCommand(`    docker swarm join --token ${token} 10.0.0.1:2377\n`)).toEqual({
       joinToken: token,
       managers: '10.0.0.1:2377',
     })
-    expect(joinLineOf(`docker swarm join \\\n  --token ${token} \\\n  10.0.0.1:2377`)?.managers).toBe(
+    expect(parseJoinCommand(`docker swarm join \\\n  --token ${token} \\\n  10.0.0.1:2377`)?.managers).toBe(
       '10.0.0.1:2377',
     )
-    expect(joinLineOf(token)).toBeNull()
+    expect(parseJoinCommand(token)).toBeNull()
   })
 
   it('trims the token', () => {
-    const read = readJoin({ ...emptyJoin, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
-    expect(read).toMatchObject({ data: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
+    const result = readJoin({ ...emptyJoin, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
+    expect(result).toMatchObject({ data: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
   })
 
   it.each([
     [{ managers: '' }, 'remoteAddrs', 'Enter the address of a manager.'],
-    [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is shortened: copy the whole one.'],
-    [{ joinToken: 'SWMTKN-1-abc' }, 'joinToken', 'A join token reads SWMTKN-1-… with two parts after it.'],
-  ])('refuses %o at its field', (part, field, reason) => {
-    const read = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...part })
-    expect(read.errors?.[field]).toBe(reason)
+    [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is masked. Paste the full token.'],
+    [
+      { joinToken: 'SWMTKN-1-abc' },
+      'joinToken',
+      'A join token starts with SWMTKN-1- followed by two more parts.',
+    ],
+  ])('rejects %o with a field error', (overrides, field, reason) => {
+    const result = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...overrides })
+    expect(result.errors?.[field]).toBe(reason)
   })
 })
 
@@ -106,33 +115,33 @@ describe('another manager', () => {
     ['[fd00::1]:2377', 'fd00::1'],
     ['fd00::1', 'fd00::1'],
     ['node1', 'node1'],
-  ])('at %s is reached at %s', (address, host) => {
+  ])('with address %s has host %s', (address, host) => {
     expect(hostOf(address)).toBe(host)
   })
 
-  it('is reached with the login of the connection at hand', () => {
-    const place = managerPlace(
+  it('uses the login of the current connection', () => {
+    const suggestion = suggestManagerConnection(
       connection({ endpoint: ssh('10.0.0.9') }),
       manager({ address: '10.0.0.1:2377' }),
     )
-    expect(place.endpoint).toEqual(ssh('10.0.0.1'))
+    expect(suggestion.endpoint).toEqual(ssh('10.0.0.1'))
   })
 
-  it('is known where a saved connection leads there', () => {
+  it('is matched to a saved connection with the same host', () => {
     const saved = connection({ id: 'c2', endpoint: ssh('10.0.0.1') })
-    expect(savedFor([connection(), saved], '10.0.0.1:2377')).toBe(saved)
-    expect(savedFor([saved], '10.0.0.2:2377')).toBeNull()
+    expect(findSavedConnection([connection(), saved], '10.0.0.1:2377')).toBe(saved)
+    expect(findSavedConnection([saved], '10.0.0.2:2377')).toBeNull()
   })
 })
 
-it('while the swarm decides, only what is seen from here is told', () => {
-  expect(quorumSentence(recovery({ quorum: true, up: 1 }))).toBe(
-    'The swarm has a leader. 1 of 3 managers is seen from here.',
+it('reports only the reachable managers if the swarm has quorum', () => {
+  expect(describeQuorum(recovery({ quorum: true, up: 1 }))).toBe(
+    'The swarm has a leader. 1 of 3 managers is reachable from Swarmdeck.',
   )
 })
 
-it('quorum is said with what is up and what is needed', () => {
-  expect(quorumSentence(recovery({ up: 1, needed: 2 }))).toBe(
-    '1 of 3 managers is up; 2 are needed to decide anything.',
+it('reports how many managers are up and how many quorum needs', () => {
+  expect(describeQuorum(recovery({ up: 1, needed: 2 }))).toBe(
+    '1 of 3 managers is up; 2 are needed for quorum.',
   )
 })

@@ -1,19 +1,19 @@
-// The addresses of the machine at hand that could be advertised, and which one to offer.
+// Lists the connected host's addresses and suggests one to advertise.
 import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { keys } from '../../../api/queries.ts'
-import { advertiseOf } from './advertise.ts'
+import { suggestAdvertiseAddress } from './advertise.ts'
 
 export interface Addresses {
-  /** The likeliest first; none where they are not known. */
-  readonly own: readonly string[]
-  readonly offered: string
+  /** Most likely first. Empty if unknown. */
+  readonly available: readonly string[]
+  readonly suggested: string
 }
 
 const none: readonly string[] = []
 
-/** A machine that does not tell is no error: the user types the address then. */
+/** Errors are ignored, because the user can type the address instead. */
 export function useAddresses(connection: Connection): Addresses {
   const client = useClient()
   const { data } = useQuery({
@@ -22,6 +22,6 @@ export function useAddresses(connection: Connection): Addresses {
     retry: false,
     staleTime: 60_000,
   })
-  const own = data ?? none
-  return { own, offered: advertiseOf(connection, own) }
+  const available = data ?? none
+  return { available, suggested: suggestAdvertiseAddress(connection, available) }
 }

@@ -1,18 +1,17 @@
-// Opens the page where all missing links are given at once.
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
 import { useClusterSelect } from '../../../api/cluster.ts'
-import { useFigures } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/metrics.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
-import { useProgramBlock } from '../../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
   readonly connectionId: string
   readonly children?: ReactNode
-  /** An open dialog stays when its button goes: the last node may be connected meanwhile. */
+  /** Hides only the button, so that the dialog stays open after the last node connects. */
   readonly hidden?: boolean
-  /** After the dialog closed: what was missing may be there now. */
+  /** Lets the caller reload data that may now be available. */
   readonly onClosed?: () => void
 }
 
@@ -24,7 +23,7 @@ export function ConnectNodesButton({
   onClosed,
 }: ConnectNodesButtonProps) {
   const [open, setOpen] = useState(false)
-  const isAdmin = useProgramBlock() === null
+  const isAdmin = useGlobalRoleBlock() === null
   const close = () => {
     setOpen(false)
     onClosed?.()
@@ -41,13 +40,13 @@ export function ConnectNodesButton({
   )
 }
 
-/** Only where nodes run that cannot be measured: most need a host key confirmed or a login. One that is down needs other help. */
+/** Shown if ready nodes have no metrics, usually for lack of a trusted host key or credentials. Ignores down nodes. */
 export function ConnectMissingNodes({
   connectionId,
   size,
 }: Pick<ConnectNodesButtonProps, 'connectionId' | 'size'>) {
-  const { missing } = useFigures()
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const { missing } = useMetrics()
+  const nodes = useClusterSelect((state) => state.nodes)
   const count = nodes.filter(({ id, state }) => state === 'ready' && missing.has(id)).length
   return (
     <ConnectNodesButton connectionId={connectionId} size={size} hidden={count === 0}>

@@ -1,4 +1,3 @@
-// All nodes that are not connected on one page: what each needs, given once and tried together.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
@@ -7,9 +6,9 @@ import type { NodeLink } from '../../../../shared/model/nodeLink.ts'
 import { node } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
-} from '../../../../testing/renderer/testCluster.tsx'
+  renderCluster,
+  type FakeHandlers,
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { nodeLink } from '../../../../testing/renderer/nodeFixtures.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 
@@ -37,9 +36,9 @@ const keyOf = (number: number) => ({
 const nodes = [1, 2, 3, 4].map((number) =>
   node({ id: `n${number}`, hostname: `node${number}`, address: `10.20.0.1${number}` }),
 )
-const draw = (links: readonly NodeLink[], answers: Answers = {}) =>
-  drawCluster(<ConnectNodesDialog connectionId="c1" onClose={() => {}} />, {
-    picture: { nodes },
+const renderDialog = (links: readonly NodeLink[], answers: FakeHandlers = {}) =>
+  renderCluster(<ConnectNodesDialog connectionId="c1" onClose={() => {}} />, {
+    snapshot: { nodes },
     answers: {
       'nodes.watchLinks': () => [links],
       'nodes.testLink': () => [],
@@ -57,9 +56,9 @@ const row = (name: string) => {
 }
 const connect = () => userEvent.click(screen.getByRole('button', { name: /^Connect/ }))
 
-it('takes one login for the nodes that refused the connection’s, and the host keys, in one go', async () => {
+it('submits host keys and a shared login for the rejected nodes together', async () => {
   const refused = new AppError('ssh.authFailed', 'root was refused.')
-  const drawn = draw(
+  const view = renderDialog(
     [
       link(1, null),
       link(2, 'ssh.hostKeyUnknown', { details: keyOf(2) }),
@@ -77,35 +76,35 @@ it('takes one login for the nodes that refused the connection’s, and the host 
   expect(row('node2').getByText('Host key not confirmed')).toBeVisible()
   expect(row('node3').getByText('Login refused')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  // The key is compared by nobody yet, so that node is left alone; a missing field is marked and nothing is sent.
+  // node2 is skipped until its key is verified. The empty field is flagged, and nothing is sent.
   await connect()
-  expect(await screen.findByText('Enter the login.')).toBeVisible()
-  expect(drawn.inputsOf('nodes.setLogin')).toEqual([])
+  expect(await screen.findByText('Enter a user name.')).toBeVisible()
+  expect(view.inputsOf('nodes.setLogin')).toEqual([])
 
   const shared = within(screen.getByRole('group', { name: 'Login for node3 and node4' }))
   await userEvent.click(shared.getByLabelText('Login'))
   await userEvent.paste('ops')
   await userEvent.click(shared.getByLabelText('Password'))
   await userEvent.paste('secret')
-  await userEvent.click(screen.getByLabelText('Paste what they printed, all of it'))
+  await userEvent.click(screen.getByLabelText('Paste the output from all servers'))
   await userEvent.paste(`256 ${keyOf(2).fingerprint} root@node2 (ED25519)`)
   expect(screen.getByRole('button', { name: 'Connect 3 nodes' })).toBeEnabled()
   await connect()
-  await waitFor(() => expect(drawn.inputsOf('nodes.setLogin')).toHaveLength(2))
-  expect(drawn.inputsOf('nodes.setLogin')[0]).toMatchObject({
+  await waitFor(() => expect(view.inputsOf('nodes.setLogin')).toHaveLength(2))
+  expect(view.inputsOf('nodes.setLogin')[0]).toMatchObject({
     node: 'n3',
     login: { host: '10.20.0.13', port: 22, user: 'ops', auth: { kind: 'password', password: 'secret' } },
   })
-  expect(drawn.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.20.0.12', remember: 'app' }])
-  expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }])
+  expect(view.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.20.0.12', remember: 'app' }])
+  expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }])
   expect(await row('node4').findByText(/root was refused\./)).toBeVisible()
 })
 
-it('takes a login of its own for a node, at another address', async () => {
-  const drawn = draw([link(1, null), link(2, 'ssh.unreachable')])
+it('accepts a separate login and address for one node', async () => {
+  const view = renderDialog([link(1, null), link(2, 'ssh.unreachable')])
   expect(await screen.findByText(/^1 of 2 nodes not connected/)).toBeVisible()
   await userEvent.click(row('node2').getByRole('combobox', { name: 'Login for node2' }))
-  await userEvent.click(await screen.findByRole('option', { name: 'Its own login' }))
+  await userEvent.click(await screen.findByRole('option', { name: 'Separate login' }))
   const host = row('node2').getByLabelText('Host')
   expect(host).toHaveValue('10.20.0.12')
   await userEvent.clear(host)
@@ -113,30 +112,30 @@ it('takes a login of its own for a node, at another address', async () => {
   await userEvent.type(row('node2').getByLabelText('Login', { exact: true }), 'ops')
   await connect()
   await waitFor(() =>
-    expect(drawn.inputsOf('nodes.setLogin')).toMatchObject([
+    expect(view.inputsOf('nodes.setLogin')).toMatchObject([
       { node: 'n2', login: { host: 'nat.example', user: 'ops' } },
     ]),
   )
 })
 
-it('tests what nobody tried yet, and says when all are connected', async () => {
-  const drawn = draw([link(1, null), { ...link(2, null), state: { state: 'untested' } }])
+it('tests untested nodes automatically and reports when all are connected', async () => {
+  const view = renderDialog([link(1, null), { ...link(2, null), state: { state: 'untested' } }])
   await waitFor(() =>
-    expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }]),
+    expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }]),
   )
-  drawn.leave()
-  draw([link(1, null), link(2, null)])
+  view.unmount()
+  renderDialog([link(1, null), link(2, null)])
   expect(await screen.findByText('All 2 nodes connected.')).toBeVisible()
   expect(screen.queryByRole('button', { name: /^Connect/ })).toBeNull()
 })
 
-it('has each code answered in the row of its node', async () => {
+it('shows a one-time code prompt in the node’s row', async () => {
   const question = { askId: 'q', host: '10.20.0.12', title: '', prompts: [{ text: 'Code:', echo: false }] }
-  const drawn = draw([link(1, null), { ...link(2, null), state: { state: 'asking', ...question } }], {
+  const view = renderDialog([link(1, null), { ...link(2, null), state: { state: 'asking', ...question } }], {
     'nodes.answerLink': () => {},
   })
   await userEvent.type(await screen.findByLabelText('Code:'), '123456{Enter}')
-  expect(drawn.inputsOf('nodes.answerLink')).toEqual([
+  expect(view.inputsOf('nodes.answerLink')).toEqual([
     { connectionId: 'c1', node: 'n2', askId: 'q', answers: ['123456'] },
   ])
   expect(await accessibilityFindings()).toEqual([])

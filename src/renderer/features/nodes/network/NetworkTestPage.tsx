@@ -1,4 +1,4 @@
-// Whether every node reaches every other: who reaches whom, why not, what that breaks, and earlier tests.
+// Shows the connectivity matrix, the causes and effects of failures, and the test history.
 import { Button, Select } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
@@ -20,14 +20,14 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { useBlocked } from '../../actions/useBlocked.ts'
-import { tellFailure } from '../../connections/tellFailure.ts'
-import { BrokenServices } from './BrokenServices.tsx'
+import { notifyError } from '../../connections/notifyError.ts'
+import { AffectedServices } from './AffectedServices.tsx'
 import { EarlierTests } from './EarlierTests.tsx'
-import { cellsOf, pairOf, ports, shownNodes, verdictOf } from './networkMatrix.ts'
+import { cellsOf, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
 import { OverlayTest } from './OverlayTest.tsx'
-import { PairAside } from './PairAside.tsx'
-import { PairGrid, Square } from './PairGrid.tsx'
+import { NodePairDetails } from './NodePairDetails.tsx'
+import { ConnectivityGrid, Square } from './ConnectivityGrid.tsx'
 import classes from './NetworkTest.module.css'
 
 export function NetworkTestPage() {
@@ -51,8 +51,8 @@ export function NetworkTestPage() {
       {state?.latest === null && (
         <EmptyState title={state.running ? 'Testing the network' : 'Not tested yet'}>
           {state.running
-            ? 'Every node sends some packets to every other one.'
-            : 'A firewall that drops packets between two nodes breaks services without an error anywhere. The test finds it.'}
+            ? 'Each node is sending test packets to the other nodes.'
+            : 'A firewall that drops packets between two nodes can break services without any error message. This test finds such problems.'}
         </EmptyState>
       )}
       {state !== null && state.latest !== null && <Result state={state} test={state.latest} />}
@@ -64,17 +64,17 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
   const client = useClient()
   const connectionId = useConnectionId()
   const blocked = useBlocked()
-  const [isAsked, setAsked] = useState(false)
+  const [isRequested, setRequested] = useState(false)
   const test = () => {
-    setAsked(true)
+    setRequested(true)
     client.nodes
       .testNetwork({ connectionId })
-      .catch(tellFailure)
-      .finally(() => setAsked(false))
+      .catch(notifyError)
+      .finally(() => setRequested(false))
   }
   const choices = [...new Set([...networkIntervals, everyMinutes])].map((minutes) => ({
     value: String(minutes),
-    label: intervalWords(minutes),
+    label: formatInterval(minutes),
   }))
   return (
     <div className={classes.controls}>
@@ -91,14 +91,14 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
         allowDeselect={false}
         onChange={(value) => {
           if (value === null) return
-          client.nodes.setNetworkInterval({ connectionId, minutes: Number(value) }).catch(tellFailure)
+          client.nodes.setNetworkInterval({ connectionId, minutes: Number(value) }).catch(notifyError)
         }}
       />
-      {/* Nothing is changed by it: a read-only connection may test, too. */}
+      {/* The test changes nothing, so it is allowed on read-only connections. */}
       <DisabledReason reason={blocked === 'This connection is read-only' ? null : blocked}>
         <Button
           variant="default"
-          loading={isAsked || running}
+          loading={isRequested || running}
           leftSection={<IconRefresh size={15} stroke={1.6} aria-hidden />}
           onClick={test}
         >
@@ -109,8 +109,8 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
   )
 }
 
-function intervalWords(minutes: number): string {
-  if (minutes === 0) return 'Only by hand'
+function formatInterval(minutes: number): string {
+  if (minutes === 0) return 'Manually'
   return minutes === 60 ? 'Every hour' : `Every ${minutes} min`
 }
 
@@ -123,7 +123,7 @@ function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
   const ids = useMemo(() => shownNodes(test), [test])
   const worst = test.broken[0] === undefined ? null : pairOf(test.broken[0])
-  // null: the user chose none.
+  // Null means that the user cleared the selection.
   const [chosen, setChosen] = useState<string | null>()
   const selected = chosen === undefined ? worst : chosen
   const cell = selected === null ? undefined : cells.get(selected)
@@ -132,32 +132,32 @@ function Result({ state, test }: ResultProps) {
     () => new Map(test.nodes.map(({ id, address }) => [id, /\.\d+$/.exec(address)?.[0] ?? ''])),
     [test],
   )
-  const tried = ports.filter(({ port }) => test.ways[port] !== undefined)
+  const testedPorts = ports.filter(({ port }) => test.ways[port] !== undefined)
   const dataPort = test.broken.find(({ port }) => port === 'data')?.label.replace('/', ' ')
-  const verdict = useMemo(() => verdictOf(test), [test])
+  const summary = useMemo(() => summarizeTest(test), [test])
   return (
     <>
       <h2 className={classes.sentence}>
-        <b>{verdict.lead}</b>
-        {verdict.broken.map((way, index) => (
-          <span key={pairOf(way)}>
+        <b>{summary.lead}</b>
+        {summary.broken.map((route, index) => (
+          <span key={pairOf(route)}>
             {index > 0 && ', '}
             <StatusGlyph status="bad" size={15} />{' '}
-            <button type="button" onClick={() => setChosen(pairOf(way))}>
-              {names.get(way.from) ?? way.from} to {names.get(way.to) ?? way.to}
+            <button type="button" onClick={() => setChosen(pairOf(route))}>
+              {names.get(route.from) ?? route.from} to {names.get(route.to) ?? route.to}
             </button>
           </span>
         ))}
-        {verdict.rest}
+        {summary.rest}
       </h2>
       <div className={classes.columns} data-aside={cell !== undefined || undefined}>
         <Panel
-          title="Who reaches whom"
+          title="Connectivity"
           count={`${formatPlural(test.nodes.length, 'node')}, ${formatCount(test.probes)} probes in ${formatSeconds(test.tookMs / 1000)}`}
           action={<OverlayTest latest={state.overlay} />}
         >
-          <PairGrid
-            label="Who reaches whom"
+          <ConnectivityGrid
+            label="Connectivity"
             ids={ids}
             names={names}
             notes={notes}
@@ -166,25 +166,27 @@ function Result({ state, test }: ResultProps) {
             onSelect={(pair) => setChosen(pair === selected ? null : pair)}
           />
           <p className={classes.legend}>
-            {tried.length > 1 && (test.nodes.length > 12 ? 'Each cell, all of:' : 'Each cell, in order:')}
-            {tried.map(({ port, label, use }) => (
+            {testedPorts.length > 1 &&
+              (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
+            {testedPorts.map(({ port, label, purpose }) => (
               <span key={port}>
-                <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {use}
+                <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {purpose}
               </span>
             ))}
             {ids.length < test.nodes.length && (
               <span>
-                {ids.length} of {formatCount(test.nodes.length)} nodes are shown, those with a fault first.
+                Showing {ids.length} of {formatCount(test.nodes.length)} nodes. Nodes with problems take
+                priority.
               </span>
             )}
-            {tried.length === 1 && <span>“Test again” tries all ports.</span>}
+            {testedPorts.length === 1 && <span>“Test again” tries all ports.</span>}
           </p>
           <Untested test={test} />
         </Panel>
-        {cell !== undefined && <PairAside key={selected} cell={cell} test={test} names={names} />}
+        {cell !== undefined && <NodePairDetails key={selected} cell={cell} test={test} names={names} />}
       </div>
       <div className={classes.columns} data-aside={test.broken.length > 0 || undefined}>
-        {test.broken.length > 0 && <BrokenServices broken={test.broken} names={names} />}
+        {test.broken.length > 0 && <AffectedServices broken={test.broken} names={names} />}
         <EarlierTests runs={state.earlier} />
       </div>
     </>
@@ -192,16 +194,16 @@ function Result({ state, test }: ResultProps) {
 }
 
 function Untested({ test }: { readonly test: NetworkTest }) {
-  const out = test.nodes.filter(({ untested }) => untested !== '')
-  if (out.length === 0) return null
+  const skipped = test.nodes.filter(({ untested }) => untested !== '')
+  if (skipped.length === 0) return null
   return (
     <ul className={classes.untested} aria-label="Not tested">
-      {out.slice(0, 5).map(({ id, name, untested }) => (
+      {skipped.slice(0, 5).map(({ id, name, untested }) => (
         <li key={id}>
           <b>{name}</b> was not tested: {untested}
         </li>
       ))}
-      {out.length > 5 && <li>{formatCount(out.length - 5)} more were not tested.</li>}
+      {skipped.length > 5 && <li>{formatCount(skipped.length - 5)} more were not tested.</li>}
     </ul>
   )
 }

@@ -1,4 +1,4 @@
-// All settings of a service in one form: only what is touched changes.
+// Edits all of a service's settings in one form. Only the changed settings are sent.
 import { Button, Kbd, SegmentedControl, TextInput } from '@mantine/core'
 import { useDebouncedValue, useHotkeys } from '@mantine/hooks'
 import { IconArrowBackUp, IconSearch } from '@tabler/icons-react'
@@ -6,16 +6,20 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef, useState } from 'react'
 import { Link, useNavigate, useParams } from 'react-router'
 import { commandLine, type ActionInput } from '../../../../shared/actions/index.ts'
-import { at, recordOf, type Json } from '../../../../shared/util/json.ts'
+import { getPath, recordOf, type Json } from '../../../../shared/util/json.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { unshownIn, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import {
+  getUneditableFields,
+  withSetting,
+  type SpecNames,
+} from '../../../../shared/services/serviceSettings.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { serviceOf, useCluster, useConnectionId } from '../../../api/cluster.ts'
 import { errorData } from '../../../api/followStream.ts'
 import { serviceInspectQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -26,40 +30,40 @@ import { Pill } from '../../../ui/Pill.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
-import { RaiseInstead } from '../../databases/RaiseInstead.tsx'
+import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
-import { unasked } from '../../actions/unasked.ts'
+import { placeholderAction } from '../../actions/placeholderAction.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
 import { FilesSection } from './FilesSection.tsx'
-import { finds, FormFrameContext, useFormFrame, type FormFrame } from './formFrame.ts'
-import { focusFirst } from './focusFirst.ts'
+import { matchesQuery, FormPageContext, useFormPage, type FormPageState } from './formPageContext.ts'
+import { focusFirstError } from './focusFirstError.ts'
 import { FormSection } from './FormSection.tsx'
-import { LeaveQuestion } from './LeaveQuestion.tsx'
+import { UnsavedChangesPrompt } from './UnsavedChangesPrompt.tsx'
 import { LoggingSection } from './LoggingSection.tsx'
 import { MountsSection } from './MountsSection.tsx'
-import { Consequences, OutcomePanel } from './Outcome.tsx'
-import { EnvironmentSection, LabelsSection } from './PairsSection.tsx'
+import { Consequences, PreviewPanel } from './PreviewPanel.tsx'
+import { EnvironmentSection, LabelsSection } from './KeyValueSections.tsx'
 import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSection.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
-import { SpecAfter } from './SpecAfter.tsx'
+import { SpecPreview } from './SpecPreview.tsx'
 import { StackFileChoice } from '../../actions/StackFileChoice.tsx'
 import { usePeaks } from './usePeaks.ts'
 import { useServiceEdit } from './useServiceEdit.ts'
 import { useSpecNames } from './useSpecNames.ts'
-import { NoService } from '../NoService.tsx'
+import { ServiceNotFound } from '../ServiceNotFound.tsx'
 import classes from './ServiceForm.module.css'
 
 export function EditServicePage() {
   const { service: reference = '' } = useParams()
-  const picture = useCluster()
-  const service = serviceOf(picture, reference)
+  const state = useCluster()
+  const service = serviceOf(state, reference)
   if (service === null) {
-    return <NoService reference={reference} />
+    return <ServiceNotFound reference={reference} />
   }
-  const { connection } = picture
+  const { connection } = state
   if (connection.readOnly) {
     return (
       <EmptyState
@@ -75,15 +79,14 @@ export function EditServicePage() {
       </EmptyState>
     )
   }
-  return <Reading key={service.id} service={service} />
+  return <SpecLoader key={service.id} service={service} />
 }
 
-/** Until the spec is there. */
-function Reading({ service }: { readonly service: Service }) {
+function SpecLoader({ service }: { readonly service: Service }) {
   const connectionId = useConnectionId()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
   const names = useSpecNames()
-  const spec = at(query.data, 'Spec')
+  const spec = getPath(query.data, 'Spec')
   const live = useMemo(() => recordOf(spec), [spec])
   if (query.error !== null) {
     return (
@@ -94,7 +97,7 @@ function Reading({ service }: { readonly service: Service }) {
       />
     )
   }
-  if (spec === undefined) return <LoadingRows label="Reading settings" rows={8} />
+  if (spec === undefined) return <LoadingRows label="Loading settings" rows={8} />
   return <Editor service={service} live={live} names={names} />
 }
 
@@ -119,7 +122,7 @@ function Editor({ service, live, names }: EditorProps) {
   const action = useMemo<ActionInput>(
     () =>
       changes.length === 0
-        ? unasked
+        ? placeholderAction
         : {
             kind: 'service.edit',
             service: service.name,
@@ -129,13 +132,13 @@ function Editor({ service, live, names }: EditorProps) {
           },
     [changes, service.name, withRegistryAuth, changesFile],
   )
-  const [settled] = useDebouncedValue(action, 300)
-  const isWrong = Object.keys(errors).length > 0
-  const asked = settled !== unasked && conflicts === 0
+  const [debouncedAction] = useDebouncedValue(action, 300)
+  const hasErrors = Object.keys(errors).length > 0
+  const canPreview = debouncedAction !== placeholderAction && conflicts === 0
   const { preview, error } = usePreview(
     connection.id,
-    useMemo(() => [settled], [settled]),
-    asked,
+    useMemo(() => [debouncedAction], [debouncedAction]),
+    canPreview,
   )
 
   const isLeaving = useRef(false)
@@ -143,32 +146,34 @@ function Editor({ service, live, names }: EditorProps) {
     isLeaving.current = true
     void navigate(page)
   })
-  const known = changes.length === 0 ? null : preview
-  const consent = useDataConsent(known?.dataRisks, changes.length === 0 ? null : run.error)
-  const refusal = unlessDataRisk(run.error) ?? error
+  const currentPreview = changes.length === 0 ? null : preview
+  const consent = useDataConsent(currentPreview?.dataRisks, changes.length === 0 ? null : run.error)
+  const failure = unlessDataRisk(run.error) ?? error
   const blocked = useBlocked()
   const reason =
     blocked ??
     (conflicts > 0
-      ? 'Choose a value where somebody else changed the same setting'
-      : changes.length === 0 && !isWrong
-        ? 'Nothing is changed yet'
+      ? 'Resolve the conflicting changes first'
+      : changes.length === 0 && !hasErrors
+        ? 'No changes to save'
         : consent.isMissing
           ? 'Confirm that the service continues without its current data'
           : null)
   const submit = form.onSubmit(
     () => {
       if (reason !== null || run.busy || action.kind !== 'service.edit') return
-      run.run([consent.apply({ ...action, stackFile: changesFile && known?.stackFile !== undefined })])
+      run.run([
+        consent.apply({ ...action, stackFile: changesFile && currentPreview?.stackFile !== undefined }),
+      ])
     },
-    (errors) => focusFirst(form, errors),
+    (errors) => focusFirstError(form, errors),
   )
   useHotkeys([['mod+Enter', () => submit()]], [])
 
-  const wrong = Object.keys(form.errors).join(' ')
-  const frame = useMemo<FormFrame>(
-    () => ({ isNew: false, query: query.trim(), marks, wrong: wrong.split(' ') }),
-    [query, marks, wrong],
+  const invalidPaths = Object.keys(form.errors).join(' ')
+  const frame = useMemo<FormPageState>(
+    () => ({ isNew: false, query: query.trim(), marks, invalidPaths: invalidPaths.split(' ') }),
+    [query, marks, invalidPaths],
   )
   const { status, word } = serviceStatus(service)
   return (
@@ -179,7 +184,7 @@ function Editor({ service, live, names }: EditorProps) {
       noValidate
       aria-label={`Settings of ${service.name}`}
     >
-      <DetailHead
+      <DetailHeader
         crumb={{ label: 'Services', to: address.services(connection.id) }}
         parent={{ label: service.name, to: page }}
         title="Edit"
@@ -193,7 +198,7 @@ function Editor({ service, live, names }: EditorProps) {
         actions={
           <Button
             variant="subtle"
-            disabled={changes.length === 0 && !isWrong}
+            disabled={changes.length === 0 && !hasErrors}
             leftSection={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
             onClick={edit.undoAll}
           >
@@ -205,7 +210,7 @@ function Editor({ service, live, names }: EditorProps) {
         <div className={classes.panel}>
           <div className={classes.bar}>
             <h2>Settings</h2>
-            <span className={classes.hint}>as they are now; what you change is marked</span>
+            <span className={classes.hint}>Your changes are highlighted</span>
             <TextInput
               aria-label="Find a setting"
               placeholder="Find a setting"
@@ -213,7 +218,7 @@ function Editor({ service, live, names }: EditorProps) {
               leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
               value={query}
               onChange={(event) => setQuery(event.currentTarget.value)}
-              // Enter in a search is no wish to update.
+              // Enter in the search field must not submit the form.
               onKeyDown={(event) => event.key === 'Enter' && !event.ctrlKey && event.preventDefault()}
             />
             <SegmentedControl
@@ -228,12 +233,12 @@ function Editor({ service, live, names }: EditorProps) {
           </div>
           <div className={classes.scroll}>
             {view === 'json' ? (
-              <SpecAfter
+              <SpecPreview
                 before={live}
                 after={changes.reduce((spec, each) => withSetting(spec, each, names), live)}
               />
             ) : (
-              <FormFrameContext value={frame}>
+              <FormPageContext value={frame}>
                 <ImageSection form={form} image={service.image.replace(/@.*$/, '')} />
                 <CommandSection form={form} />
                 <EnvironmentSection form={form} />
@@ -250,36 +255,41 @@ function Editor({ service, live, names }: EditorProps) {
                 <RestartSection form={form} />
                 <LoggingSection form={form} />
                 <OtherSettings live={live} />
-              </FormFrameContext>
+              </FormPageContext>
             )}
           </div>
         </div>
         {changes.length === 0 ? (
-          <OutcomePanel
-            title="No changes yet"
-            detail="What you change is listed here, with what follows from it."
-          />
-        ) : known === null ? (
-          <OutcomePanel title="Computing what would happen" />
+          <PreviewPanel title="No changes yet" detail="Your changes and their effects will appear here." />
+        ) : currentPreview === null ? (
+          <PreviewPanel title="Loading preview…" />
         ) : (
-          <OutcomePanel title={known.settings?.headline} detail={known.settings?.detail} foot={known.note}>
-            <ChangedSettings fields={known.settings?.changed ?? []} />
-            <Consequences list={known.consequences} />
-            {known.stackFile && (
+          <PreviewPanel
+            title={currentPreview.settings?.headline}
+            detail={currentPreview.settings?.detail}
+            footer={currentPreview.note}
+          >
+            <ChangedSettings fields={currentPreview.settings?.changed ?? []} />
+            <Consequences list={currentPreview.consequences} />
+            {currentPreview.stackFile && (
               <div className={classes.stackFile}>
-                <StackFileChoice file={known.stackFile} isWanted={changesFile} onChange={setChangesFile} />
+                <StackFileChoice
+                  file={currentPreview.stackFile}
+                  isWanted={changesFile}
+                  onChange={setChangesFile}
+                />
               </div>
             )}
-          </OutcomePanel>
+          </PreviewPanel>
         )}
       </div>
       <footer className={classes.footer}>
         <DataRiskNotice connectionId={connection.id} consent={consent} />
-        {refusal !== null && (
+        {failure !== null && (
           <ErrorNotice
             title={`${service.name} cannot be updated.`}
-            error={refusal}
-            action={error !== null && <RaiseInstead connectionId={connection.id} refusal={error} />}
+            error={failure}
+            action={error !== null && <UpgradeButton connectionId={connection.id} error={error} />}
           />
         )}
         <div className={classes.actions}>
@@ -309,26 +319,30 @@ function Editor({ service, live, names }: EditorProps) {
           </DisabledReason>
         </div>
       </footer>
-      <LeaveQuestion changes={changes.length} isLeaving={isLeaving} />
+      <UnsavedChangesPrompt changes={changes.length} isLeaving={isLeaving} />
     </form>
   )
 }
 
-/** What the form does not show, as the engine has it. */
+/** Raw JSON for the settings that the form has no fields for. */
 function OtherSettings({ live }: { readonly live: Json }) {
-  const others = unshownIn(live)
+  const others = getUneditableFields(live)
   if (Object.keys(others).length === 0) return null
   return (
-    <FormSection title="Other settings" fields={[]} summary="no field here; they stay as they are">
+    <FormSection title="Other settings" fields={[]} summary="not editable here; kept unchanged">
       <OtherJson text={JSON.stringify(others, null, 2)} />
     </FormSection>
   )
 }
 
 function OtherJson({ text }: { readonly text: string }) {
-  const { query } = useFormFrame()
+  const { query } = useFormPage()
   return (
-    <pre className={`${classes.json ?? ''} ${classes.mono ?? ''}`} data-setting hidden={!finds(query, text)}>
+    <pre
+      className={`${classes.json ?? ''} ${classes.mono ?? ''}`}
+      data-setting
+      hidden={!matchesQuery(query, text)}
+    >
       {text}
     </pre>
   )

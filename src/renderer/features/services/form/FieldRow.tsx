@@ -1,23 +1,23 @@
-// One setting: its name at the left, its field, and at the right what it was and the way back.
+// One form row: a label, the input and, after an edit, the previous value with an undo button.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
-import { finds, useFormFrame, type Mark } from './formFrame.ts'
+import { matchesQuery, useFormPage, type FieldChange } from './formPageContext.ts'
 import classes from './ServiceForm.module.css'
 import typography from '../../../ui/typography.module.css'
 
 export interface FieldRowProps {
   readonly label: string
-  /** Its field in the form. */
+  /** The field's path in the form values. */
   readonly path: string
-  /** Behind the field, in few words. */
+  /** A short hint shown after the input. */
   readonly note?: ReactNode
-  /** Draws the field with this id, so that the label belongs to it. */
+  /** Renders the input. It must use this ID to be associated with the label. */
   readonly children: (id: string) => ReactNode
 }
 
 export function FieldRow({ label, path, note, children }: FieldRowProps) {
-  const { query, marks } = useFormFrame()
+  const { query, marks } = useFormPage()
   const id = useId()
   const mark = marks.get(path)
   return (
@@ -25,7 +25,7 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
       className={classes.row}
       data-setting
       data-changed={mark !== undefined || undefined}
-      hidden={!finds(query, label)}
+      hidden={!matchesQuery(query, label)}
     >
       <label htmlFor={id} className={classes.label}>
         {label}
@@ -34,54 +34,53 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
         {children(id)}
         {note !== undefined && <span className={typography.note}>{note}</span>}
       </div>
-      {mark !== undefined && <Was label={label} mark={mark} />}
+      {mark !== undefined && <PreviousValue label={label} mark={mark} />}
     </div>
   )
 }
 
 export interface FieldListProps {
-  /** What its lines are, as in `Ports`. */
   readonly label: string
   readonly path: string
   readonly children: ReactNode
 }
 
-/** A setting of several lines, each with fields of its own. */
+/** A list setting in which each item has its own inputs. */
 export function FieldList({ label, path, children }: FieldListProps) {
-  const { query, marks } = useFormFrame()
+  const { query, marks } = useFormPage()
   const mark = marks.get(path)
   return (
     <div
       className={classes.list}
       data-setting
       data-changed={mark !== undefined || undefined}
-      hidden={!finds(query, label)}
+      hidden={!matchesQuery(query, label)}
     >
       <div className={classes.lines}>{children}</div>
-      {mark !== undefined && <Was label={label} mark={mark} />}
+      {mark !== undefined && <PreviousValue label={label} mark={mark} />}
     </div>
   )
 }
 
-export function Was({ label, mark }: { readonly label: string; readonly mark: Mark }) {
-  const { was, undo, conflict } = mark
+export function PreviousValue({ label, mark }: { readonly label: string; readonly mark: FieldChange }) {
+  const { previous, undo, conflict } = mark
   return (
     <>
       <span className={classes.was}>
-        was <code title={was}>{was}</code>
-        <ActionIcon size="sm" aria-label={`Undo the change of ${label}`} onClick={undo}>
+        was <code title={previous}>{previous}</code>
+        <ActionIcon size="sm" aria-label={`Undo the change to ${label}`} onClick={undo}>
           <IconArrowBackUp size={15} stroke={1.6} aria-hidden />
         </ActionIcon>
       </span>
       {conflict !== null && (
         <div className={classes.conflict} role="alert">
           <span>
-            Changed by somebody else meanwhile: it is <code>{conflict.theirs}</code> now.
+            Someone else changed this to <code>{conflict.theirs}</code> while you were editing.
           </span>
-          <Button size="xs" variant="default" onClick={conflict.take}>
+          <Button size="xs" variant="default" onClick={conflict.takeTheirs}>
             Use theirs
           </Button>
-          <Button size="xs" variant="default" onClick={conflict.keep}>
+          <Button size="xs" variant="default" onClick={conflict.keepMine}>
             Keep mine
           </Button>
         </div>

@@ -1,7 +1,7 @@
-// Secrets and configs, as files in the container. What they hold is never read here.
+// Mounts secrets and configs as files in the container. Their contents are never read here.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { searched } from '../../../ui/searched.ts'
+import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
@@ -48,7 +48,7 @@ function Files({ form, field, noun, names }: FilesProps) {
             label={noun === 'secret' ? 'Secret' : 'Config'}
             placeholder={`Choose a ${noun}`}
             className={classes.wide}
-            {...searched}
+            {...searchableSelectProps}
             allowDeselect={false}
             nothingFoundMessage={`There is no such ${noun}.`}
             data={[
@@ -57,7 +57,7 @@ function Files({ form, field, noun, names }: FilesProps) {
             {...form.getInputProps(`${field}.${index}.name`)}
           />
           <TextInput
-            label="In the container"
+            label="Container path"
             placeholder={noun === 'secret' ? `/run/secrets/${file.name || '…'}` : `/${file.name || '…'}`}
             className={classes.wide}
             classNames={{ input: classes.mono ?? '' }}

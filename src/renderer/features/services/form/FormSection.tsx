@@ -1,35 +1,34 @@
-// One group of settings: folds, says in a few words what it holds, and counts what was changed.
+// A collapsible group of settings with a summary and a count of changes.
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '../../../ui/format.ts'
-import { finds, FormFrameContext, isWithin, marksOf, useFormFrame } from './formFrame.ts'
+import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formPageContext.ts'
 import classes from './ServiceForm.module.css'
 
 export interface FormSectionProps {
   readonly title: string
-  /** What it holds, in few words. */
   readonly summary?: ReactNode
-  /** The fields of the form that are in it. */
+  /** Paths of the form fields in this section. */
   readonly fields: readonly string[]
-  /** At the right end of its head. */
+  /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** Of a service that is there; a new one shows all. */
+  /** Whether the section starts expanded when editing. For a new service, all sections do. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }
 
 export function FormSection({ title, summary, fields, action, isOpen = false, children }: FormSectionProps) {
-  const frame = useFormFrame()
-  const { isNew, query, wrong } = frame
+  const frame = useFormPage()
+  const { isNew, query, invalidPaths } = frame
   const id = useId()
   const [open, setOpen] = useState(isNew || isOpen)
-  const changes = fields.flatMap((field) => marksOf(frame, field))
-  const isNeeded =
+  const changes = fields.flatMap((field) => getFieldChanges(frame, field))
+  const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
-    wrong.some((path) => fields.some((field) => isWithin(path, field)))
-  const isShown = open || query !== '' || isNeeded
+    invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
+  const isShown = open || query !== '' || needsAttention
   const Chevron = isShown ? IconChevronDown : IconChevronRight
-  const isFound = query !== '' && finds(query, title)
+  const titleMatches = query !== '' && matchesQuery(query, title)
   return (
     <section className={classes.section} aria-labelledby={id} data-finding={query !== '' || undefined}>
       <div className={classes.head}>
@@ -46,9 +45,9 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
         {action}
       </div>
       {isShown && (
-        <div className={classes.body} data-setting={isFound || undefined}>
-          {/* Where the title is what was looked for, all in it is shown. */}
-          <FormFrameContext value={isFound ? { ...frame, query: '' } : frame}>{children}</FormFrameContext>
+        <div className={classes.body} data-setting={titleMatches || undefined}>
+          {/* If the title matches the search, show the whole section. */}
+          <FormPageContext value={titleMatches ? { ...frame, query: '' } : frame}>{children}</FormPageContext>
         </div>
       )}
     </section>

@@ -1,4 +1,4 @@
-// Where tasks may run, what they are joined to, and what they may use.
+// The network, placement and resource sections of the service form.
 import { Autocomplete, MultiSelect } from '@mantine/core'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -16,26 +16,30 @@ export interface NetworksSectionProps extends SectionProps {
 }
 
 export function NetworksSection({ form, networks }: NetworksSectionProps) {
-  const { networks: joined } = form.values
+  const { networks: attached } = form.values
   const names = networks.filter((each) => each.scope === 'swarm' && !each.ingress).map((each) => each.name)
   return (
     <FormSection
       title="Networks"
       fields={['networks']}
-      summary={joined.length === 0 ? 'none' : <code>{joined.join(', ')}</code>}
+      summary={attached.length === 0 ? 'none' : <code>{attached.join(', ')}</code>}
     >
       <FieldRow
-        label="Joined to"
+        label="Attached to"
         path="networks"
-        note={names.length === 0 ? 'This swarm has no overlay network but ingress yet.' : undefined}
+        note={
+          names.length === 0
+            ? 'No overlay networks yet, apart from ingress. An overlay network connects services across nodes.'
+            : undefined
+        }
       >
         {(id) => (
           <MultiSelect
             id={id}
             className={classes.wide}
             classNames={{ input: classes.pills ?? '', inputField: classes.typed ?? '' }}
-            placeholder={joined.length === 0 ? 'none' : ''}
-            data={[...new Set([...names, ...joined])].sort()}
+            placeholder={attached.length === 0 ? 'none' : ''}
+            data={[...new Set([...names, ...attached])].sort()}
             searchable
             clearable
             {...form.getInputProps('networks')}
@@ -68,7 +72,7 @@ export function PlacementSection({ form, nodes }: PlacementSectionProps) {
         field="constraints"
         noun="constraint"
         example="node.labels.disk==ssd"
-        data={constraintsOf(nodes)}
+        data={suggestConstraints(nodes)}
       />
       <Rules
         form={form}
@@ -106,7 +110,7 @@ function Rules({ form, field, noun, example, data }: RulesProps) {
           <RemoveButton
             noun={noun}
             position={index + 1}
-            labelled={false}
+            labeled={false}
             onClick={() => form.removeListItem(field, index)}
           />
         </div>
@@ -117,13 +121,13 @@ function Rules({ form, field, noun, example, data }: RulesProps) {
 }
 
 export interface ResourcesSectionProps extends SectionProps {
-  /** What tasks used lately. */
+  /** The tasks' recent peak usage. */
   readonly peaks?: Peaks
 }
 
 export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
   const { limits, reservations } = form.values
-  const words = [
+  const limitLabels = [
     ...(limits.memoryBytes === '' ? [] : [`${limits.memoryBytes} of memory`]),
     ...(limits.nanoCpus === '' ? [] : [`${limits.nanoCpus} ${limits.nanoCpus === '1' ? 'core' : 'cores'}`]),
   ]
@@ -135,7 +139,7 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
     <FormSection
       title="Resources"
       fields={['limits', 'reservations']}
-      summary={`${words.length === 0 ? 'no limit' : `at most ${words.join(', ')}`}${reserved.length === 0 ? '' : `; ${reserved.join(', ')} reserved`}`}
+      summary={`${limitLabels.length === 0 ? 'no limit' : `at most ${limitLabels.join(', ')}`}${reserved.length === 0 ? '' : `; ${reserved.join(', ')} reserved`}`}
       isOpen
     >
       <SettingRows
@@ -147,8 +151,7 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
   )
 }
 
-/** What this swarm's nodes could be told apart by. */
-function constraintsOf(nodes: readonly SwarmNode[]): string[] {
+function suggestConstraints(nodes: readonly SwarmNode[]): string[] {
   const found = new Set(['node.role==manager', 'node.role==worker'])
   for (const node of nodes) {
     found.add(`node.hostname==${node.hostname}`)

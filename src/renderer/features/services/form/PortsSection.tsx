@@ -4,7 +4,7 @@ import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { itemWords } from './itemWords.ts'
+import { formatListItem } from './formatListItem.ts'
 import { RemoveButton } from './RemoveButton.tsx'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
@@ -15,21 +15,21 @@ export function PortsSection({ form }: SectionProps) {
     <FormSection
       title="Ports"
       fields={['ports', 'endpointMode']}
-      summary={ports.length === 0 ? 'none published' : <code>{ports.map(itemWords).join(', ')}</code>}
+      summary={ports.length === 0 ? 'none published' : <code>{ports.map(formatListItem).join(', ')}</code>}
     >
       <FieldList label="Ports" path="ports">
         {ports.map((_, index) => (
           <div key={index} className={classes.item} role="group" aria-label={`Port ${index + 1}`}>
             <NumberInput
               label="Published"
-              placeholder="any free"
+              placeholder="automatic"
               hideControls
               clampBehavior="none"
               w={110}
               {...form.getInputProps(`ports.${index}.published`)}
             />
             <NumberInput
-              label="In the container"
+              label="Container port"
               hideControls
               clampBehavior="none"
               w={110}

@@ -1,22 +1,21 @@
-// Takes one line out of a list in the form.
 import { ActionIcon } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import classes from './ServiceForm.module.css'
 
 export interface RemoveButtonProps {
-  /** As in `port`. */
+  /** The name of one item, such as `port`. */
   readonly noun: string
   readonly onClick: () => void
-  /** From 1. */
+  /** 1-based. */
   readonly position: number
-  /** Whether the fields beside it have labels above them. */
-  readonly labelled?: boolean
+  /** Whether the neighboring inputs have labels above them, which affects alignment. */
+  readonly labeled?: boolean
 }
 
-export function RemoveButton({ noun, position, labelled = true, onClick }: RemoveButtonProps) {
+export function RemoveButton({ noun, position, labeled = true, onClick }: RemoveButtonProps) {
   return (
     <ActionIcon
-      className={labelled ? classes.remove : undefined}
+      className={labeled ? classes.remove : undefined}
       aria-label={`Remove ${noun} ${position}`}
       onClick={onClick}
     >

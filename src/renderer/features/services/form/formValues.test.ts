@@ -1,26 +1,29 @@
 import { describe, expect, it } from 'vitest'
-import { emptyForm, missingInWords, toDraft, type FormValues } from './formValues.ts'
+import { emptyForm, describeMissingFields, toDraft, type FormValues } from './formValues.ts'
 
-const good: FormValues = { ...emptyForm, name: 'web', image: 'nginx:1.27' }
+const valid: FormValues = { ...emptyForm, name: 'web', image: 'nginx:1.27' }
 const errorsOf = (change: Partial<FormValues>) => {
-  const result = toDraft({ ...good, ...change })
+  const result = toDraft({ ...valid, ...change })
   return 'errors' in result ? result.errors : {}
 }
 
 describe('the create form', () => {
   it('needs only a name and an image', () => {
-    expect(toDraft(good)).toMatchObject({
+    expect(toDraft(valid)).toMatchObject({
       draft: { name: 'web', mode: { kind: 'replicated', replicas: 1 }, update: null },
     })
     expect(Object.keys(errorsOf({ name: '', image: '' })).sort()).toEqual(['image', 'name'])
   })
 
-  it('names what is still missing', () => {
-    const words = (change: Partial<FormValues>) => missingInWords(errorsOf(change), { ...good, ...change })
+  it('lists the missing fields', () => {
+    const describeMissing = (change: Partial<FormValues>) =>
+      describeMissingFields(errorsOf(change), { ...valid, ...change })
     const port = { published: '', target: '', protocol: 'tcp', mode: 'ingress' } as const
-    expect(words({ name: '', image: '' })).toBe('name and image are set')
-    expect(words({ ports: [port, port] })).toBe('the container port is set')
-    expect(words({ limits: { ...emptyForm.limits, nanoCpus: 'two' } })).toBe('the CPU limit is valid')
+    expect(describeMissing({ name: '', image: '' })).toBe('name and image are set')
+    expect(describeMissing({ ports: [port, port] })).toBe('the container port is set')
+    expect(describeMissing({ limits: { ...emptyForm.limits, nanoCpus: 'two' } })).toBe(
+      'the CPU limit is valid',
+    )
   })
 
   it.each([
@@ -60,18 +63,18 @@ describe('the create form', () => {
     ['update.delayNs', { update: { ...emptyForm.update, set: true, delayNs: '10' } }],
     ['update.maxFailureRatio', { update: { ...emptyForm.update, set: true, maxFailureRatio: '120' } }],
     ['healthcheck.command', { healthcheck: { ...emptyForm.healthcheck, kind: 'command' } }],
-  ] as const)('refuses a bad value at the field %s', (field, change) => {
+  ] as const)('rejects an invalid value in the field %s', (field, change) => {
     expect(errorsOf(change as Partial<FormValues>)).toHaveProperty([field])
   })
 
-  it('refuses the same published port twice, at the second', () => {
+  it('reports a duplicate published port on the second entry', () => {
     const port = { published: 80, target: 80, protocol: 'tcp', mode: 'ingress' } as const
     expect(errorsOf({ ports: [port, port] })).toHaveProperty(['ports.1.published'])
   })
 
-  it('turns units into what the engine counts', () => {
+  it('converts values to Docker’s units', () => {
     const result = toDraft({
-      ...good,
+      ...valid,
       limits: { ...emptyForm.limits, nanoCpus: '0.5', memoryBytes: '512MiB' },
       update: { ...emptyForm.update, set: true, delayNs: '10s', maxFailureRatio: '25' },
       mounts: [{ type: 'tmpfs', source: '', target: '/tmp', readOnly: false, size: '64m' }],
@@ -85,7 +88,7 @@ describe('the create form', () => {
     })
   })
 
-  it('asks nothing of replicas when the service is global', () => {
-    expect(toDraft({ ...good, mode: 'global', replicas: 'x', maxPerNode: '' })).toHaveProperty('draft')
+  it('does not validate replicas for a global service', () => {
+    expect(toDraft({ ...valid, mode: 'global', replicas: 'x', maxPerNode: '' })).toHaveProperty('draft')
   })
 })

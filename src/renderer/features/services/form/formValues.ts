@@ -1,21 +1,21 @@
-// What the form of a service holds: text as typed. For a new one, turned into a ServiceDraft, or into the reason at each field.
-import { at, textOf, withAt } from '../../../../shared/util/json.ts'
+// The raw values of the service form, and their conversion to a ServiceDraft or to field errors.
+import { getPath, textOf, withPath } from '../../../../shared/util/json.ts'
 import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
-import { kinds } from '../../../../shared/services/settingKinds.ts'
+import { settingKinds } from '../../../../shared/services/settingKinds.ts'
 import {
-  isSingle,
-  rowOf,
+  isSingleField,
+  getSettingRow,
   settings,
   singleFields,
-  typedOf,
+  formatSettingInput,
   type SingleField,
 } from '../../../../shared/services/settings.ts'
 import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { parseBytes } from '../../../../shared/text/units.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 
-/** Settings with one value, as text, each at the path of its name: `user`, `limits.nanoCpus`. */
-type TypedSettings = {
+/** Single-value settings as text, nested by their dotted names, such as `user` or `limits.nanoCpus`. */
+type SettingTexts = {
   readonly [Field in Exclude<SingleField, `${string}.${string}`>]: string
 } & {
   readonly [Part in PartOf<SingleField>]: { readonly [Field in SingleField as NameIn<Part, Field>]: string }
@@ -29,7 +29,7 @@ export interface MountValues {
   readonly target: string
   readonly readOnly: boolean
   readonly size: string
-  /** Where it is mounted now, of a mount that is there. */
+  /** The original target of an existing mount. */
   readonly was?: string
 }
 
@@ -39,23 +39,23 @@ export interface FileValues {
   readonly target: string
   readonly uid: string
   readonly gid: string
-  /** Octal, as in `0444`. */
+  /** Octal, such as `0444`. */
   readonly mode: string
 }
 
 export interface PairValues {
   readonly key: string
   readonly value: string
-  /** It is there: its key stays as it is. */
+  /** True if the pair already exists, in which case its key is read-only. */
   readonly known?: boolean
 }
 
-/** A policy of a new service is the engine's default unless it is set. */
+/** A new service uses Docker's default policy unless `set` is true. */
 interface Policy {
   readonly set: boolean
 }
 
-export type FormValues = TypedSettings & {
+export type FormValues = SettingTexts & {
   readonly name: string
   readonly image: string
   readonly mode: 'replicated' | 'global'
@@ -77,27 +77,27 @@ export type FormValues = TypedSettings & {
   readonly update: Policy
   readonly rollback: Policy
   readonly healthcheck: {
-    /** `program`: without a shell; offered only where the service has it. */
+    /** `program` runs without a shell. It is offered only if the service already uses that form. */
     readonly kind: 'image' | 'none' | 'command' | 'program'
     readonly command: string
   }
   readonly withRegistryAuth: boolean
   readonly secrets: readonly FileValues[]
   readonly configs: readonly FileValues[]
-  /** Empty: the engine's default driver. */
+  /** Empty for the node's default driver. */
   readonly logDriver: string
   readonly logOptions: readonly PairValues[]
 }
 
-/** The form with settings of one value as text: what is not set stays empty, or shows what the engine does then. */
-export const withTyped = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
+/** Adds the single-value settings as text. An unset setting is empty or shows Docker's default. */
+export const withSettingTexts = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
   singleFields.reduce<Readonly<Record<string, unknown>>>(
-    (all, field) => withAt(all, field.split('.'), typedOf(field, valueOf(field))),
+    (all, field) => withPath(all, field.split('.'), formatSettingInput(field, valueOf(field))),
     { ...values },
   ) as FormValues
 
-export const emptyForm = withTyped(
+export const emptyForm = withSettingTexts(
   {
     name: '',
     image: '',
@@ -124,12 +124,12 @@ export const emptyForm = withTyped(
   () => null,
 )
 
-const fieldWords: Readonly<Record<string, string>> = {
+const fieldLabels: Readonly<Record<string, string>> = {
   'ports.target': 'container port',
   'ports.published': 'published port',
-  'mounts.source': 'source of the mount',
-  'mounts.target': 'path of the mount',
-  'env.name': 'name of the variable',
+  'mounts.source': 'mount source',
+  'mounts.target': 'mount path',
+  'env.name': 'variable name',
   replicas: 'number of replicas',
 }
 
@@ -137,39 +137,39 @@ const valueAt = (values: FormValues, path: string): unknown =>
   path
     .split('.')
     .reduce<unknown>(
-      (here, key) => (typeof here === 'object' && here !== null ? Reflect.get(here, key) : here),
+      (current, key) =>
+        typeof current === 'object' && current !== null ? Reflect.get(current, key) : current,
       values,
     )
 
-/** What keeps the form from being read, as in `the container port is set` or `the CPU limit is valid`. */
-export function missingInWords(errors: FieldErrors, values: FormValues): string {
+/** Returns a clause to follow "once", such as `the container port is set` or `the CPU limit is valid`. */
+export function describeMissingFields(errors: FieldErrors, values: FormValues): string {
   const paths = Object.keys(errors)
   const isEmpty = paths.every((path) => valueAt(values, path) === '')
-  const words = new Set(
+  const labels = new Set(
     paths.map((path) => {
       const field = path.replaceAll(/\.\d+/g, '')
-      // As in `CPU limit` and `memory limit`
-      const label = isSingle(field)
-        ? rowOf(field).label.replace(/^.(?=[a-z])/, (first) => first.toLowerCase())
+      // Lowercase the label unless it starts with an acronym: `memory limit`, but `CPU limit`.
+      const label = isSingleField(field)
+        ? getSettingRow(field).label.replace(/^.(?=[a-z])/, (first) => first.toLowerCase())
         : null
-      const word = label ?? fieldWords[field] ?? field.replaceAll(/\.|(?=[A-Z])/g, ' ').toLowerCase()
+      const word = label ?? fieldLabels[field] ?? field.replaceAll(/\.|(?=[A-Z])/g, ' ').toLowerCase()
       return field === 'name' || field === 'image' ? word : `the ${word}`
     }),
   )
-  const all = [...words]
+  const all = [...labels]
   const listed =
     all.length < 3 ? all.join(' and ') : `${all.slice(0, 2).join(', ')} and ${all.length - 2} more`
   return `${listed} ${all.length === 1 ? 'is' : 'are'} ${isEmpty ? 'set' : 'valid'}`
 }
 
-/** Reads the form. Exactly one of the two is there: the draft, or at least one error at its field. */
 export function toDraft(
   values: FormValues,
 ): { readonly draft: ServiceDraft } | { readonly errors: FieldErrors } {
   const errors: Record<string, string> = {}
-  const read = reader(errors)
-  /** Of the settings that begin so; what is left empty is as the engine does it, or zero. */
-  const part = (name: string): Record<string, unknown> =>
+  const read = createFieldParser(errors)
+  /** Reads all settings with this prefix. Empty fields get Docker's default, or zero. */
+  const readGroup = (name: string): Record<string, unknown> =>
     Object.fromEntries(
       singleFields
         .filter((field) => field.startsWith(`${name}.`))
@@ -197,17 +197,17 @@ export function toDraft(
     networks: values.networks,
     constraints: values.constraints,
     maxPerNode: values.mode === 'global' ? 0 : (read.single('maxPerNode', values) ?? 0),
-    limits: part('limits'),
-    reservations: part('reservations'),
-    restart: values.restart.set ? part('restart') : null,
-    update: values.update.set ? part('update') : null,
-    rollback: values.rollback.set ? part('rollback') : null,
+    limits: readGroup('limits'),
+    reservations: readGroup('reservations'),
+    restart: values.restart.set ? readGroup('restart') : null,
+    update: values.update.set ? readGroup('update') : null,
+    rollback: values.rollback.set ? readGroup('rollback') : null,
     healthcheck:
       kind === 'image'
         ? null
         : kind === 'none'
           ? { kind }
-          : { kind: 'command', command: values.healthcheck.command, ...part('healthcheck') },
+          : { kind: 'command', command: values.healthcheck.command, ...readGroup('healthcheck') },
     withRegistryAuth: values.withRegistryAuth,
   }
   const parsed = serviceDraft.safeParse(draft)
@@ -221,55 +221,56 @@ export function toDraft(
   return { errors }
 }
 
-/** What a draft says where nothing was typed. */
+/** The draft value for an empty field. */
 function defaultOf(field: SingleField): unknown {
-  const { kind, unset } = rowOf(field)
-  const read = kinds[kind].read(unset)
+  const { kind, unset } = getSettingRow(field)
+  const read = settingKinds[kind].parse(unset)
   const value = 'value' in read ? read.value : null
   return value ?? (field.startsWith('limits.') || field.startsWith('reservations.') ? null : 0)
 }
 
-export type Reader = ReturnType<typeof reader>
+export type FieldParser = ReturnType<typeof createFieldParser>
 
-/** Reads text by its kind; what is wrong goes into `errors`, by field. */
-export function reader(errors: Record<string, string>) {
-  const refuse = (field: string, reason: string) => {
+/** The parsers record validation failures in `errors`, keyed by field path. */
+export function createFieldParser(errors: Record<string, string>) {
+  const addError = (field: string, reason: string) => {
     errors[field] ??= reason
     return Number.NaN
   }
   return {
     whole: (field: string, value: string | number) => {
-      if (value === '') return refuse(field, 'Enter a whole number.')
+      if (value === '') return addError(field, 'Enter a whole number.')
       const number = Number(value)
-      return Number.isInteger(number) ? number : refuse(field, 'Enter a whole number.')
+      return Number.isInteger(number) ? number : addError(field, 'Enter a whole number.')
     },
     bytes: (field: string, value: string) =>
       value.trim() === ''
         ? null
-        : (parseBytes(value) ?? refuse(field, 'Enter a size such as 512MiB or 2GiB.')),
+        : (parseBytes(value) ?? addError(field, 'Enter a size such as 512MiB or 2GiB.')),
     octal: (field: string, value: string) =>
       /^[0-7]{1,4}$/.test(value.trim())
         ? Number.parseInt(value, 8)
-        : refuse(field, 'Enter a file mode such as 0444.'),
-    /** Null: not set. */
+        : addError(field, 'Enter a file mode such as 0444.'),
+    /** Returns null if the field is empty. */
     single: (field: SingleField, values: FormValues): unknown => {
-      const result = kinds[settings[field].kind].read(textOf(at(values, ...field.split('.'))))
+      const result = settingKinds[settings[field].kind].parse(textOf(getPath(values, ...field.split('.'))))
       if ('value' in result) return result.value
-      refuse(field, result.problem)
+      addError(field, result.problem)
       return null
     },
     words: (field: string, value: string): readonly string[] => {
       const result = shellWords(value)
       if ('words' in result) return result.words
-      refuse(field, result.problem)
+      addError(field, result.problem)
       return []
     },
     pairs: (field: string, entries: readonly { readonly key: string; readonly value: string }[]) => {
       const seen = new Set<string>()
       for (const [index, { key }] of entries.entries()) {
-        if (key.trim() === '') refuse(`${field}.${index}.key`, 'Enter a key.')
-        else if (/[\s=]/.test(key.trim())) refuse(`${field}.${index}.key`, 'A key has no spaces and no =.')
-        else if (seen.has(key.trim())) refuse(`${field}.${index}.key`, `${key.trim()} is there twice.`)
+        if (key.trim() === '') addError(`${field}.${index}.key`, 'Enter a key.')
+        else if (/[\s=]/.test(key.trim()))
+          addError(`${field}.${index}.key`, 'A key cannot contain spaces or =.')
+        else if (seen.has(key.trim())) addError(`${field}.${index}.key`, `${key.trim()} is listed twice.`)
         seen.add(key.trim())
       }
       return Object.fromEntries(entries.map(({ key, value }) => [key.trim(), value]))
@@ -277,7 +278,7 @@ export function reader(errors: Record<string, string>) {
   }
 }
 
-function mountDraft(mount: MountValues, index: number, read: Reader) {
+function mountDraft(mount: MountValues, index: number, read: FieldParser) {
   if (mount.type === 'tmpfs') {
     return {
       type: mount.type,
@@ -288,7 +289,7 @@ function mountDraft(mount: MountValues, index: number, read: Reader) {
   return { type: mount.type, source: mount.source, target: mount.target, readOnly: mount.readOnly }
 }
 
-/** The draft's path of a field as the form's. */
+/** Maps a path in the draft to the matching form field. */
 const formPath = (path: readonly PropertyKey[]): string =>
   path
     .map(String)

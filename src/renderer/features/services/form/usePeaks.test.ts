@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { peakOf } from './usePeaks.ts'
+import { formatPeak } from './usePeaks.ts'
 
-it('the peak is that of one task, over the time that was recorded', () => {
+it('reports the peak of a single task over the recorded period', () => {
   const minute = 60_000
   const history = {
     times: [0, minute, 2 * minute, 3 * minute],
@@ -12,6 +12,6 @@ it('the peak is that of one task, over the time that was recorded', () => {
       { name: 'web.2', values: [null, 5, 4, 6] },
     ],
   }
-  expect(peakOf(history, 'memory', String)).toBe('peak 6 in 2 min')
-  expect(peakOf(history, 'cpu', String)).toBeUndefined()
+  expect(formatPeak(history, 'memory', String)).toBe('peak 6 in 2 min')
+  expect(formatPeak(history, 'cpu', String)).toBeUndefined()
 })

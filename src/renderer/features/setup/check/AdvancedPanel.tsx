@@ -1,16 +1,16 @@
-// What has a good default and few people change: the addresses and port of the swarm's own networks, autolock, the test.
+// Rarely changed settings: address pools, data path port, autolock and the network test.
 import { Button, Checkbox, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { plainText } from '../../../ui/form/inputProps.ts'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import type { Validated } from '../../../ui/form/validation.ts'
 import { formatList } from '../../../ui/format.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
-import { Folded } from '../Folded.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
 import { planOf, withPlan } from '../plans.ts'
 import { useSetup } from '../setupContext.ts'
-import { coveredAddresses, enginePool, freePool, poolSentence } from './addressPools.ts'
-import { advancedWords, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
+import { findOverlappingAddresses, defaultPool, findFreePool, describePoolCapacity } from './addressPools.ts'
+import { summarizeAdvanced, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
 import classes from '../Setup.module.css'
 
 export function AdvancedPanel() {
@@ -19,14 +19,14 @@ export function AdvancedPanel() {
   const form = useFormState({
     initial: formOf(choices),
     validate: (typed): Validated<Partial<typeof choices>> => {
-      const read = readForm(typed, choices)
-      return 'errors' in read ? { errors: { ...read.errors } } : { data: read.choices }
+      const result = readForm(typed, choices)
+      return 'errors' in result ? { errors: { ...result.errors } } : { data: result.choices }
     },
   })
   const { values, errors } = form
   // Every valid edit is saved immediately.
-  const edit = (part: Partial<AdvancedForm>) => {
-    form.set(part)
+  const edit = (patch: Partial<AdvancedForm>) => {
+    form.set(patch)
     form.submit((changed) => change(changed))
   }
   const text = (field: 'pools' | 'subnetSize' | 'dataPathPort' | 'verifyImage') => ({
@@ -35,39 +35,42 @@ export function AdvancedPanel() {
       edit({ [field]: event.currentTarget.value }),
     ...plainText,
   })
-  const said = setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
-  /** With the swarm made there is nothing to choose of these any more. */
+  const optionsError =
+    setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
+  /** These settings cannot change after the swarm is created. */
   const isFixed = setup.inside.length > 0
   const subnet = Number(values.subnetSize)
   return (
-    <Folded
+    <CollapsiblePanel
       title="Advanced"
-      summary={advancedWords(choices, kind)}
-      isHeldOpen={
+      summary={summarizeAdvanced(choices, kind)}
+      forceOpen={
         Object.keys(errors).length > 0 ||
-        said !== null ||
+        optionsError !== null ||
         setup.notReady?.field?.endsWith('.advertise') === true
       }
-      always={
+      notice={
         kind === 'new' &&
-        !isFixed && <Covered pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        !isFixed && (
+          <OverlapWarning pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        )
       }
     >
       {kind === 'new' && (
         <>
           <Row>
             <TextInput
-              label="Addresses for the swarm’s networks"
-              description="Services reach each other over overlay networks, which span all machines. They are cut from here."
-              placeholder={`Default: ${enginePool}`}
+              label="Overlay address pools"
+              description="Overlay networks connect services across all servers. Their subnets are allocated from these ranges."
+              placeholder={`Default: ${defaultPool}`}
               disabled={isFixed}
               {...text('pools')}
             />
             <TextInput
-              label="Size of each network"
+              label="Subnet size"
               description={
-                poolSentence(values.pools, subnet) ??
-                'Bits of its address: a smaller number is a larger network.'
+                describePoolCapacity(values.pools, subnet) ??
+                'The prefix length of each network. A smaller number means a larger network.'
               }
               inputMode="numeric"
               leftSection="/"
@@ -75,26 +78,26 @@ export function AdvancedPanel() {
               {...text('subnetSize')}
             />
             <TextInput
-              label="Port between the machines"
-              description="UDP, carries all traffic of these networks (data path). Another one where 4789 is taken, as by VMware NSX."
+              label="Data path port"
+              description="The UDP port for overlay traffic between servers. Change it if 4789 is in use, for example by VMware NSX."
               inputMode="numeric"
               disabled={isFixed}
               {...text('dataPathPort')}
             />
           </Row>
-          {said !== null && <StatusWord status="bad">{said}</StatusWord>}
+          {optionsError !== null && <StatusLabel status="bad">{optionsError}</StatusLabel>}
           <Switch
             label="Autolock: lock managers when they restart"
             description={
               choices.options.autolock
-                ? 'A copied disk gives nothing away, but a restarted manager waits for the unlock key. The key is shown at the end: store it.'
-                : 'Managers come back by themselves. Whoever copies a manager’s disk can read the swarm’s secrets. Can be changed later.'
+                ? 'Protects secrets if a manager’s disk is copied, but you must unlock each manager after a restart. Save the unlock key, which is shown at the end.'
+                : 'Managers rejoin automatically after a restart. Anyone with a copy of a manager’s disk can read the swarm’s secrets. You can change this later.'
             }
             checked={choices.options.autolock}
             disabled={isFixed}
             onChange={(event) => {
               const autolock = event.currentTarget.checked
-              change((now) => ({ options: { ...now.choices.options, autolock } }))
+              change((current) => ({ options: { ...current.choices.options, autolock } }))
             }}
           />
         </>
@@ -102,20 +105,20 @@ export function AdvancedPanel() {
       <Addresses names={names} />
       <Row>
         <Checkbox
-          label="Test the network between all machines at the end"
-          description="A container on each sends to every other, and is removed again."
+          label="Test the network between all servers at the end"
+          description="Runs a temporary container on each server and checks that it can reach all the others."
           checked={values.verify}
           onChange={(event) => edit({ verify: event.currentTarget.checked })}
         />
         {values.verify && (
           <TextInput
-            label="Image for the test"
-            description="Every machine pulls it; it needs sh, nc and httpd, as busybox has."
+            label="Test image"
+            description="Every server pulls this image. Like busybox, it must include sh, nc and httpd."
             {...text('verifyImage')}
           />
         )}
       </Row>
-    </Folded>
+    </CollapsiblePanel>
   )
 }
 
@@ -123,25 +126,25 @@ const Row = ({ children }: { readonly children: ReactNode }) => (
   <div className={classes.fieldsRow}>{children}</div>
 )
 
-interface CoveredProps {
+interface OverlapWarningProps {
   readonly pools: string
   readonly subnet: number
   readonly onPool: (pool: string) => void
 }
 
-/** Machines whose own addresses the swarm's networks would soon take: they could not be reached from services. */
-function Covered({ pools, subnet, onPool }: CoveredProps) {
+/** Warns if overlay subnets would overlap server addresses, which makes those servers unreachable from services. */
+function OverlapWarning({ pools, subnet, onPool }: OverlapWarningProps) {
   const { setup, names } = useSetup()
-  const covered = coveredAddresses(setup, pools, subnet)
-  if (covered.length === 0) return null
-  const of = [...new Set(covered.map((each) => names.get(each.machineId) ?? each.address))]
-  const free = freePool(setup, subnet)
+  const overlapping = findOverlappingAddresses(setup, pools, subnet)
+  if (overlapping.length === 0) return null
+  const serverNames = [...new Set(overlapping.map((each) => names.get(each.machineId) ?? each.address))]
+  const free = findFreePool(setup, subnet)
   return (
-    <div className={classes.covered}>
-      <StatusWord status="warn">
-        The swarm’s networks would take addresses of{' '}
-        {of.length > 3 ? `${of.length} machines` : formatList(of)}.
-      </StatusWord>
+    <div className={classes.overlapWarning}>
+      <StatusLabel status="warn">
+        The swarm’s networks would overlap the addresses of{' '}
+        {serverNames.length > 3 ? `${serverNames.length} servers` : formatList(serverNames)}.
+      </StatusLabel>
       {free !== null && (
         <Button size="xs" variant="default" onClick={() => onPool(free)}>
           Use {free} instead
@@ -151,17 +154,17 @@ function Covered({ pools, subnet, onPool }: CoveredProps) {
   )
 }
 
-/** Only machines with several addresses have a choice. */
+/** Shown only for servers with more than one address. */
 function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
   const { setup, change } = useSetup()
-  const several = setup.checks.filter(
+  const multiHomed = setup.checks.filter(
     ({ machineId, facts }) => names.has(machineId) && (facts?.addresses.length ?? 0) > 1,
   )
-  if (several.length === 0) return null
+  if (multiHomed.length === 0) return null
   return (
     <fieldset className={classes.addresses}>
-      <legend>Where the others reach each machine</legend>
-      {several.map(({ machineId, facts }) => (
+      <legend>Address that each server advertises to the others</legend>
+      {multiHomed.map(({ machineId, facts }) => (
         <Select
           key={machineId}
           label={names.get(machineId)}
@@ -174,7 +177,7 @@ function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
           error={
             setup.notReady?.field === `choices.plans.${machineId}.advertise` ? setup.notReady.message : null
           }
-          onChange={(advertise) => change((now) => withPlan(now, machineId, { advertise }))}
+          onChange={(advertise) => change((current) => withPlan(current, machineId, { advertise }))}
         />
       ))}
     </fieldset>

@@ -1,12 +1,12 @@
-// What was found and is not repaired by the run: why it matters, what to do by hand, and for blocked ways, going on all the same.
+// A finding that the run does not fix, with manual remedies. Connectivity findings can be overridden.
 import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { errorReport } from '../../../ui/ErrorNotice.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { useSetup } from '../setupContext.ts'
-import { Unfold } from '../Unfold.tsx'
+import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { acceptKey } from './machineState.ts'
 import classes from '../Setup.module.css'
 
@@ -28,25 +28,25 @@ export function FindingLine({
   return (
     <div>
       <div className={classes.line}>
-        <StatusWord status={isAccepted ? 'hold' : severity === 'blocking' ? 'bad' : 'warn'}>
+        <StatusLabel status={isAccepted ? 'hold' : severity === 'blocking' ? 'bad' : 'warn'}>
           {text}
-        </StatusWord>
+        </StatusLabel>
         {error !== null && <CopyButton text={errorReport(error)} label="Copy details" />}
       </div>
-      <div className={classes.under}>
-        {reason !== '' && <p className={classes.why}>{reason}</p>}
-        {error !== null && error.hint !== reason && <p className={classes.why}>{error.hint}</p>}
+      <div className={classes.details}>
+        {reason !== '' && <p className={classes.explanation}>{reason}</p>}
+        {error !== null && error.hint !== reason && <p className={classes.explanation}>{error.hint}</p>}
         {remedies.map(({ id, label, commands, note }) => (
-          <Unfold key={id} commands={commands} note={note} of={label}>
-            <span>To do by hand: {label}</span>
-          </Unfold>
+          <CommandDisclosure key={id} commands={commands} note={note} subject={label}>
+            <span>Manual fix: {label}</span>
+          </CommandDisclosure>
         ))}
         {about === 'reachability' && severity === 'blocking' && (
           <div className={classes.line}>
             <Button size="xs" variant="default" onClick={accept}>
-              {isAccepted ? 'Wait until it works' : 'Go on all the same'}
+              {isAccepted ? 'Stop ignoring' : 'Continue anyway'}
             </Button>
-            {isAccepted && <span className={typography.note}>You go on without this way.</span>}
+            {isAccepted && <span className={typography.note}>The setup will ignore this problem.</span>}
           </div>
         )}
       </div>

@@ -1,4 +1,4 @@
-// A password, passphrase or code that a machine waits for, asked for in its own block; Enter hands it in and goes on.
+// An inline prompt for a server's password, passphrase or one-time code.
 import { Button, Checkbox, PasswordInput, UnstyledButton } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -6,66 +6,66 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import typography from '../../../ui/typography.module.css'
-import { useSecretsKept } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
 import { useSetup } from '../setupContext.ts'
-import { alike, answerOf, type SecretAsk } from './secretAsks.ts'
+import { similarPrompts, toSubmission, type SecretPrompt } from './secretPrompts.ts'
 import classes from '../Setup.module.css'
 
-const labels: Readonly<Record<SecretAsk['what'], string>> = {
-  password: 'Password of',
-  passphrase: 'Passphrase of the key for',
+const labels: Readonly<Record<SecretPrompt['kind'], string>> = {
+  password: 'Password for',
+  passphrase: 'Key passphrase for',
   code: 'Answer for',
-  sudo: 'Password for sudo as',
+  sudo: 'sudo password for',
 }
 
 export interface SecretFormProps {
-  readonly ask: SecretAsk
-  /** Of all machines, with this one. */
-  readonly asks: readonly SecretAsk[]
+  readonly prompt: SecretPrompt
+  /** The prompts of all servers, including this one. */
+  readonly prompts: readonly SecretPrompt[]
 }
 
-/** Of several that ask for the same, the first one has the field; each other one may have its own. */
-export function SecretForm({ ask, asks }: SecretFormProps) {
+/** If several servers need the same kind of secret, only the first shows a field by default. */
+export function SecretForm({ prompt, prompts }: SecretFormProps) {
   const [isOwn, setOwn] = useState(false)
-  const same = alike(asks, ask)
-  if (same[0] === ask) return <Field ask={ask} others={same} />
-  if (isOwn) return <Field ask={ask} others={[ask]} />
+  const same = similarPrompts(prompts, prompt)
+  if (same[0] === prompt) return <Field prompt={prompt} others={same} />
+  if (isOwn) return <Field prompt={prompt} others={[prompt]} />
   return (
     <p className={classes.line}>
-      <span className={typography.note}>Asks for the same, above.</span>
+      <span className={typography.note}>Uses the credentials entered above.</span>
       <UnstyledButton className={classes.link} onClick={() => setOwn(true)}>
-        Enter another one for {ask.of}
+        Enter different credentials for {prompt.target}
       </UnstyledButton>
     </p>
   )
 }
 
 interface FieldProps {
-  readonly ask: SecretAsk
-  /** One answer may do for these, `ask` among them. */
-  readonly others: readonly SecretAsk[]
+  readonly prompt: SecretPrompt
+  /** The prompts that can share one answer, including `prompt`. */
+  readonly others: readonly SecretPrompt[]
 }
 
-function Field({ ask, others }: FieldProps) {
-  const { setup, names, change, saved } = useSetup()
+function Field({ prompt, others }: FieldProps) {
+  const { setup, names, change, waitForSave } = useSetup()
   const client = useClient()
-  const kept = useSecretsKept()
+  const storageNote = useSecretStorageNote()
   const form = useFormState({
     initial: { secret: '', isForAll: true },
     validate: (values) => validIf(values.secret !== '', values),
   })
   const field = useRef<HTMLInputElement>(null)
-  // Whoever is not busy elsewhere can type at once.
+  // Take focus unless the user is working in another control.
   useEffect(() => {
     const { activeElement } = document
     if (activeElement === document.body || activeElement?.tagName === 'H1')
       field.current?.focus({ preventScroll: true })
   }, [])
   const submit = form.onSubmit(async ({ secret, isForAll }) => {
-    const answered = isForAll ? others : [ask]
-    const { choices, secrets } = answerOf(setup.choices, answered, secret)
+    const answered = isForAll ? others : [prompt]
+    const { choices, secrets } = toSubmission(setup.choices, answered, secret)
     if (choices !== null) change(choices)
-    await saved()
+    await waitForSave()
     for (const each of secrets) await client.setup.provideSecret({ id: setup.id, ...each, secret })
     form.set({ secret: '' })
     await client.setup.check({ id: setup.id, machineIds: answered.map((each) => each.machineId) })
@@ -75,12 +75,12 @@ function Field({ ask, others }: FieldProps) {
       <div className={classes.secretRow}>
         <PasswordInput
           ref={field}
-          label={`${labels[ask.what]} ${ask.of}`}
-          description={ask.what === 'code' ? ask.question : kept}
+          label={`${labels[prompt.kind]} ${prompt.target}`}
+          description={prompt.kind === 'code' ? prompt.question : storageNote}
           {...form.text('secret')}
-          error={form.isValid ? null : ask.refused}
+          error={form.isValid ? null : prompt.rejection}
           autoComplete="off"
-          visibilityToggleButtonProps={{ 'aria-label': 'Show it' }}
+          visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
           className={classes.secretField ?? ''}
         />
         <Button type="submit" variant="default" disabled={!form.isValid} loading={form.isPending}>
@@ -89,12 +89,14 @@ function Field({ ask, others }: FieldProps) {
       </div>
       {others.length > 1 && (
         <Checkbox
-          label={`Use it for all ${others.length} machines that ask`}
-          description={others.map((each) => names.get(each.machineId) ?? each.of).join(', ')}
+          label={`Use for all ${others.length} servers that need it`}
+          description={others.map((each) => names.get(each.machineId) ?? each.target).join(', ')}
           {...form.checkbox('isForAll')}
         />
       )}
-      {form.failure !== null && <ErrorNotice error={form.failure} title="It was not handed in." />}
+      {form.failure !== null && (
+        <ErrorNotice error={form.failure} title="The credentials could not be submitted." />
+      )}
     </form>
   )
 }

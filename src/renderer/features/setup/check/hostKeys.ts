@@ -1,7 +1,7 @@
-// Keys that machines showed and nobody has compared yet. Pure.
+// Collects the host keys that the user has not verified yet.
 import type { Finding, Setup } from '../../../../shared/model/setup.ts'
-import { hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
-import type { KeyToCompare } from '../../connections/KeysToCompare.tsx'
+import { hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
+import type { KeyToCompare } from '../../connections/HostKeyComparison.tsx'
 
 const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
   const error = findings.find((each) => each.error?.code === 'ssh.hostKeyUnknown')?.error
@@ -9,11 +9,10 @@ const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
 }
 
 export interface UnknownKey extends KeyToCompare {
-  /** A jump host stands before several. */
+  /** Several servers can share a jump host's key. */
   readonly machineIds: readonly string[]
 }
 
-/** Each key once, with the machines behind it. */
 export function unknownKeys(
   { checks }: Pick<Setup, 'checks'>,
   names: ReadonlyMap<string, string>,
@@ -22,10 +21,10 @@ export function unknownKeys(
   for (const { machineId, findings } of checks) {
     const key = unknownKeyOf(findings)
     if (key === null) continue
-    const place = `${key.host}:${key.port} ${key.fingerprint}`
-    const known = found.get(place)
-    if (known === undefined) found.set(place, { key, machineIds: [machineId] })
-    else known.machineIds.push(machineId)
+    const keyId = `${key.host}:${key.port} ${key.fingerprint}`
+    const existing = found.get(keyId)
+    if (existing === undefined) found.set(keyId, { key, machineIds: [machineId] })
+    else existing.machineIds.push(machineId)
   }
   return [...found.values()].map(({ key, machineIds }) => {
     const [first = ''] = machineIds
@@ -33,7 +32,7 @@ export function unknownKeys(
     return {
       key,
       machineIds,
-      of: machineIds.length > 1 ? `${key.host}, before ${machineIds.length} machines` : name,
+      label: machineIds.length > 1 ? `${key.host} (jump host for ${machineIds.length} servers)` : name,
     }
   })
 }

@@ -1,46 +1,45 @@
-// The first page: what is typed counts without being added, and what cannot be read is told by its line.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
-import { accessibilityFindings } from '../../../../testing/renderer/testCluster.tsx'
-import { drawSetup, type DrawnSetup } from '../../../../testing/renderer/drawSetup.tsx'
-import { checked, draft } from '../../../../testing/renderer/setupFixtures.ts'
+import { accessibilityFindings } from '../../../../testing/renderer/renderCluster.tsx'
+import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/renderSetup.tsx'
+import { checkedSetup, draft } from '../../../../testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 
 const answers = { 'setup.check': () => undefined }
-const hosts = (page: DrawnSetup) =>
+const hosts = (page: RenderedSetup) =>
   page
-    .kept()
+    .getSetup()
     .choices.machines.map(({ way }) =>
       way.kind === 'own' ? way.endpoint.host : way.kind === 'shared' ? way.host : way.socket,
     )
 
-it('takes in what is typed, each with the login that ssh would use, and checks it', async () => {
-  const page = drawSetup(draft(), '', {
+it('adds the typed servers with the user that ssh would use, then opens the check page', async () => {
+  const page = renderSetup(draft(), '', {
     ...answers,
     'connections.configuredUsers': () => ({ nas: 'admin' }),
   })
   const field = await screen.findByRole('textbox', { name: 'Addresses' })
   expect(field).toHaveFocus()
-  expect(screen.getByRole('button', { name: 'Check machines' })).toHaveAttribute('aria-disabled', 'true')
+  expect(screen.getByRole('button', { name: 'Check servers' })).toHaveAttribute('aria-disabled', 'true')
   await userEvent.type(field, '10.40.0.11{Enter}ssh -p 2222 root@fra-2{Enter}nas')
-  await userEvent.click(screen.getByRole('button', { name: 'Check 3 machines' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Check 3 servers' }))
   await waitFor(() => expect(page.path()).toBe('/setup/s1/check'))
   expect(hosts(page)).toEqual(['10.40.0.11', 'fra-2', 'nas'])
-  expect(page.kept().choices.machines[2]?.way).toMatchObject({ endpoint: { user: 'admin' } })
+  expect(page.getSetup().choices.machines[2]?.way).toMatchObject({ endpoint: { user: 'admin' } })
 })
 
-it('names each line that it cannot read, takes none of them, and keeps what was typed', async () => {
-  const page = drawSetup(draft(), 'machines', answers)
+it('reports invalid lines, adds no servers and keeps the input', async () => {
+  const page = renderSetup(draft(), 'machines', answers)
   const field = await screen.findByRole('textbox', { name: 'Addresses' })
   await userEvent.type(field, 'fra-1{Enter}fra 2{Control>}{Enter}{/Control}')
-  expect(await screen.findByRole('alert')).toHaveTextContent('Line 2 fra 2: Write one machine a line')
+  expect(await screen.findByRole('alert')).toHaveTextContent('Line 2 fra 2: Enter one server per line')
   expect(hosts(page)).toEqual([])
   expect(localStorage.getItem('swarmdeck.setup.s1.typed')).toBe('fra-1\nfra 2')
 })
 
-it('takes in what this computer knows with a tick, and out again', async () => {
+it('adds and removes a discovered host with its checkbox', async () => {
   const endpoint = {
     kind: 'ssh',
     host: 'ams-1',
@@ -50,7 +49,7 @@ it('takes in what this computer knows with a tick, and out again', async () => {
     jump: [],
     socket: '/s',
   }
-  const page = drawSetup(draft(), 'machines', {
+  const page = renderSetup(draft(), 'machines', {
     ...answers,
     'connections.found': () => [
       { source: 'sshConfig', name: 'ams-1', address: 'ssh ops@ams-1', endpoint, savedAs: null },
@@ -59,28 +58,28 @@ it('takes in what this computer knows with a tick, and out again', async () => {
   const box = await screen.findByRole('checkbox', { name: 'ams-1' })
   await userEvent.click(box)
   await waitFor(() => expect(hosts(page)).toEqual(['ams-1']))
-  expect(screen.getByRole('button', { name: 'Check 1 machine' })).toBeEnabled()
+  expect(screen.getByRole('button', { name: 'Check 1 server' })).toBeEnabled()
   await userEvent.click(box)
   await waitFor(() => expect(hosts(page)).toEqual([]))
 })
 
-it('gives one machine a login of its own, and takes one out', async () => {
-  const page = drawSetup(checked(2), 'machines', answers)
-  await userEvent.click(await screen.findByRole('button', { name: 'Login of fra-1' }))
-  const dialog = within(await screen.findByRole('dialog', { name: 'Login of fra-1' }))
+it('sets a custom login for one server and removes another', async () => {
+  const page = renderSetup(checkedSetup(2), 'machines', answers)
+  await userEvent.click(await screen.findByRole('button', { name: 'Login for fra-1' }))
+  const dialog = within(await screen.findByRole('dialog', { name: 'Login for fra-1' }))
   await userEvent.clear(dialog.getByLabelText('Login'))
   await userEvent.type(dialog.getByLabelText('Login'), 'root')
   await userEvent.click(dialog.getByRole('button', { name: 'Save login' }))
   await waitFor(() =>
-    expect(page.kept().choices.machines[0]?.way).toMatchObject({ endpoint: { user: 'root' } }),
+    expect(page.getSetup().choices.machines[0]?.way).toMatchObject({ endpoint: { user: 'root' } }),
   )
-  await userEvent.click(screen.getByRole('button', { name: 'Take out fra-2' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Remove fra-2' }))
   await waitFor(() => expect(hosts(page)).toEqual(['10.40.0.11']))
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('the login of all is folded until it is needed; a password goes its own way', async () => {
-  const page = drawSetup(draft(), 'machines', { ...answers, 'setup.provideSecret': () => undefined })
+it('sends the shared password separately from the other settings', async () => {
+  const page = renderSetup(draft(), 'machines', { ...answers, 'setup.provideSecret': () => undefined })
   await userEvent.click(await screen.findByRole('button', { name: /^Login deploy/ }))
   await userEvent.click(screen.getByRole('combobox', { name: 'Log in with' }))
   await userEvent.click(await screen.findByRole('option', { name: 'Password' }))

@@ -1,39 +1,40 @@
-// Machines are taken in once each, with the login that was written for them.
 import { describe, expect, it } from 'vitest'
 import type { SetupChoices } from '../../../../shared/model/setup.ts'
-import { checked, choosing, draft } from '../../../../testing/renderer/setupFixtures.ts'
+import { checkedSetup, withChoices, draft } from '../../../../testing/renderer/setupFixtures.ts'
 import { parseHosts } from '../parseHosts.ts'
 import {
   addHosts,
-  addPlaces,
+  addDiscoveredHosts,
   withConfiguredUsers,
   withoutMachine,
   withOwnLogin,
   withSharedLogin,
 } from './addMachines.ts'
 
-const { choices: none } = draft()
-const ways = (choices: SetupChoices, text: string) =>
+const { choices: emptyChoices } = draft()
+const routes = (choices: SetupChoices, text: string) =>
   addHosts(choices, parseHosts(text).hosts).added.map((each) => each.way)
 
-describe('machines that were written', () => {
-  it('share the login where nothing else was written', () => {
-    expect(ways(none, 'fra-1\nfra-2:2222\ndeploy@fra-3')).toEqual([
+describe('typed servers', () => {
+  it('use the shared login by default', () => {
+    expect(routes(emptyChoices, 'fra-1\nfra-2:2222\ndeploy@fra-3')).toEqual([
       { kind: 'shared', host: 'fra-1' },
       { kind: 'shared', host: 'fra-2', port: 2222 },
       { kind: 'shared', host: 'fra-3' },
     ])
   })
 
-  it('make their login the shared one where they are the first and agree', () => {
-    const { choices, added } = addHosts(none, parseHosts('root@fra-1, root@fra-2').hosts)
+  it('set the shared user if they are added first and all specify the same user', () => {
+    const { choices, added } = addHosts(emptyChoices, parseHosts('root@fra-1, root@fra-2').hosts)
     expect(choices.shared.user).toBe('root')
     expect(added.map((each) => each.way.kind)).toEqual(['shared', 'shared'])
-    expect(addHosts(checked(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe('deploy')
+    expect(addHosts(checkedSetup(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe(
+      'deploy',
+    )
   })
 
-  it('have a login of their own where one was written', () => {
-    expect(ways(checked(5).choices, 'ssh -i ~/.ssh/ams -J ops@bastion:2200 root@ams-1')).toEqual([
+  it('use their own login if one is specified', () => {
+    expect(routes(checkedSetup(5).choices, 'ssh -i ~/.ssh/ams -J ops@bastion:2200 root@ams-1')).toEqual([
       {
         kind: 'own',
         endpoint: {
@@ -49,10 +50,10 @@ describe('machines that were written', () => {
     ])
   })
 
-  it('have the login that ~/.ssh/config names where none was written, and so do their jump hosts', () => {
+  it('default to the user from ~/.ssh/config, as do their jump hosts', () => {
     const { hosts } = parseHosts('pi\nroot@nas\nssh -J bastion,gate root@fra-1\nfra-2')
     const users = { pi: 'pi', nas: 'admin', bastion: 'ops' }
-    const { added } = addHosts(checked(5).choices, withConfiguredUsers(hosts, users))
+    const { added } = addHosts(checkedSetup(5).choices, withConfiguredUsers(hosts, users))
     expect(added.map(({ way }) => way)).toMatchObject([
       { kind: 'own', endpoint: { host: 'pi', user: 'pi' } },
       { kind: 'own', endpoint: { host: 'nas', user: 'root' } },
@@ -70,25 +71,25 @@ describe('machines that were written', () => {
     ])
   })
 
-  it('are taken once, whatever login leads there', () => {
-    const { added, twins } = addHosts(
-      checked(5).choices,
+  it('are added only once, regardless of the user', () => {
+    const { added, duplicates } = addHosts(
+      checkedSetup(5).choices,
       parseHosts('10.40.0.11\nroot@10.40.0.12\nFRA-9\nfra-9').hosts,
     )
     expect(added).toHaveLength(1)
-    expect(twins).toEqual(['10.40.0.11', '10.40.0.12', 'fra-9'])
+    expect(duplicates).toEqual(['10.40.0.11', '10.40.0.12', 'fra-9'])
   })
 
-  it('never get an id twice', () => {
-    const { added } = addHosts(none, parseHosts('a\nb\nc').hosts)
+  it('get unique IDs', () => {
+    const { added } = addHosts(emptyChoices, parseHosts('a\nb\nc').hosts)
     expect(new Set(added.map((each) => each.id)).size).toBe(3)
   })
 })
 
-describe('places found on this computer', () => {
-  it('keep their own way; those without a shell are left out', () => {
+describe('discovered hosts', () => {
+  it('keep their connection settings, and are skipped without shell access', () => {
     const place = { name: 'x', address: 'x', savedAs: null }
-    const { added } = addPlaces(none, [
+    const { added } = addDiscoveredHosts(emptyChoices, [
       { ...place, source: 'local', endpoint: { kind: 'local', socket: '/run/docker.sock' } },
       {
         ...place,
@@ -113,21 +114,21 @@ describe('places found on this computer', () => {
   })
 })
 
-describe('changing a machine', () => {
-  it('takes it out with all that was chosen for it', () => {
-    const chosen = choosing(checked(5), {
+describe('changing a server', () => {
+  it('removes it with its plan and accepted findings', () => {
+    const chosen = withChoices(checkedSetup(5), {
       plans: { m1: { role: 'manager', advertise: null } },
       accepted: ['m1/reachability', 'm10/reachability'],
     })
     expect(withoutMachine(chosen.choices, 'm1')).toEqual({
-      machines: checked(5).choices.machines.slice(1),
+      machines: checkedSetup(5).choices.machines.slice(1),
       plans: {},
       accepted: ['m10/reachability'],
     })
   })
 
-  it('gives it a login of its own and back', () => {
-    const { choices } = checked(5)
+  it('switches between a custom login and the shared login', () => {
+    const { choices } = checkedSetup(5)
     const own = withOwnLogin(choices, 'm2', {
       kind: 'ssh',
       host: '10.40.0.12',

@@ -1,26 +1,26 @@
-// Steps of the run, each as it stands: waiting, running, done or failed, with what it says.
+// Lists a run's steps with their status and progress messages.
 import type { OperationStep } from '../../../../shared/model/operation.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import type { StatusAndWord } from '../../../ui/status.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
 import classes from '../Setup.module.css'
 
-const states: Readonly<Record<OperationStep['state'], StatusAndWord>> = {
+const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
   waiting: { status: 'idle', word: 'Waiting' },
   running: { status: 'busy', word: 'Running' },
   done: { status: 'ok', word: 'Done' },
   failed: { status: 'bad', word: 'Failed' },
-  skipped: { status: 'idle', word: 'Left out' },
+  skipped: { status: 'idle', word: 'Skipped' },
 }
 
 export interface StepLinesProps {
   readonly steps: readonly OperationStep[]
-  /** Whose they are. */
-  readonly of: string
+  /** Names the list for screen readers. */
+  readonly subject: string
 }
 
-export function StepLines({ steps, of }: StepLinesProps) {
+export function StepLines({ steps, subject }: StepLinesProps) {
   return (
-    <ol className={classes.stepLines} aria-label={`Steps of ${of}`}>
+    <ol className={classes.stepLines} aria-label={`Steps for ${subject}`}>
       {steps.map(({ title, state, detail }, index) => (
         <li
           key={`${title} ${index}`}

@@ -1,8 +1,8 @@
-// Volumes that may lie on a share: saved ones are chosen by name, others are typed and should be tried first.
+// Tests moving a volume to a network share, either a saved share or one that the user enters.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { source } from '../../../../testing/renderer/stackFixtures.ts'
 import { AdaptPanel } from './AdaptPanel.tsx'
 
@@ -22,12 +22,12 @@ const adaptation = {
   ],
   place: null,
 }
-const nothing = (): void => {}
+const noop = (): void => {}
 
-it('a share that is typed leads to its test on the nodes, one that was saved does not', async () => {
+it('links to the share test for a manually entered share, but not for a saved one', async () => {
   let way = 'share:1'
-  const drawn = drawCluster(
-    <AdaptPanel stack="shop" source={source('')} onApply={nothing} onShow={nothing} onClose={nothing} />,
+  const view = renderCluster(
+    <AdaptPanel stack="shop" source={source('')} onApply={noop} onShow={noop} onClose={noop} />,
     {
       answers: {
         'stacks.adapt': () => ({
@@ -38,20 +38,20 @@ it('a share that is typed leads to its test on the nodes, one that was saved doe
       },
     },
   )
-  const choice = await screen.findByRole('combobox', { name: 'How: The volume db' })
+  const choice = await screen.findByRole('combobox', { name: 'Method: The volume db' })
   expect(choice).toHaveValue('The saved share team')
   expect(screen.queryByRole('link', { name: 'Test it on the nodes' })).toBeNull()
   way = 'nfs'
   await userEvent.click(choice)
   await userEvent.click(await screen.findByRole('option', { name: 'An NFS share' }))
-  await userEvent.type(await screen.findByLabelText('Text: The volume db'), 'nas:/db')
+  await userEvent.type(await screen.findByLabelText('Value: The volume db'), 'nas:/db')
   expect(screen.getByRole('link', { name: 'Test it on the nodes' })).toHaveAttribute(
     'href',
     '/c/c1/storage/%2Bnew?share=nas%3A%2Fdb',
   )
   expect(await accessibilityFindings()).toEqual([])
   await waitFor(() =>
-    expect(drawn.inputsOf('stacks.adapt').at(-1)).toMatchObject({
+    expect(view.inputsOf('stacks.adapt').at(-1)).toMatchObject({
       choices: { 'volumes.db.driver': { way: 'nfs', text: 'nas:/db' } },
     }),
   )

@@ -1,11 +1,11 @@
-// Two texts side by side, with what differs marked and what does not folded away. Nothing is edited here.
+// A read-only side-by-side diff with unchanged lines collapsed.
 import { yaml } from '@codemirror/lang-yaml'
 import { EditorState } from '@codemirror/state'
 import { MergeView } from '@codemirror/merge'
 import { EditorView, lineNumbers } from '@codemirror/view'
 import { useEffect, useRef } from 'react'
 import { codeTheme } from './codeTheme.ts'
-import { plainAbove } from './CodeEditor.tsx'
+import { MAX_HIGHLIGHT_CHARS } from './CodeEditor.tsx'
 import classes from './SideBySide.module.css'
 
 export interface SideBySideProps {
@@ -27,7 +27,7 @@ export function SideBySide({ left, right, leftLabel, rightLabel }: SideBySidePro
         EditorView.editable.of(false),
         EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
         codeTheme,
-        doc.length > plainAbove ? [] : yaml(),
+        doc.length > MAX_HIGHLIGHT_CHARS ? [] : yaml(),
       ],
     })
     const view = new MergeView({
@@ -45,7 +45,7 @@ export function SideBySide({ left, right, leftLabel, rightLabel }: SideBySidePro
         <span>{leftLabel}</span>
         <span>{rightLabel}</span>
       </div>
-      {left === right && <p className={classes.same}>The two are the same.</p>}
+      {left === right && <p className={classes.same}>No differences.</p>}
       <div className={classes.view} ref={parent} />
     </div>
   )

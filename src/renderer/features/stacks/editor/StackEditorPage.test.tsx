@@ -1,4 +1,4 @@
-// The editor of a stack: begins with what was deployed or what is live, says what is wrong at its place, and keeps a draft.
+// Tests how the stack editor loads files, reports problems and saves drafts.
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -8,19 +8,19 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
-} from '../../../../testing/renderer/testCluster.tsx'
+  renderCluster,
+  type FakeHandlers,
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { draftKey, dropDraft, fingerprint, keepDraft, readDraft } from './stackDraft.ts'
+import { draftKey, deleteDraft, fingerprint, saveDraft, readDraft } from './stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
 
 beforeEach(() => {
-  for (const stack of [null, 'shop']) dropDraft(draftKey('c1', stack))
+  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
 })
 
-function Begin({ to }: { readonly to: string }) {
+function EditorRoutes({ to }: { readonly to: string }) {
   const navigate = useNavigate()
   useEffect(() => void navigate(to), [navigate, to])
   return (
@@ -32,10 +32,10 @@ function Begin({ to }: { readonly to: string }) {
   )
 }
 
-const draw = (to: string, answers: Answers = {}) =>
-  drawCluster(<Begin to={to} />, { answers: { 'stacks.check': () => check(), ...answers } })
+const renderEditor = (to: string, answers: FakeHandlers = {}) =>
+  renderCluster(<EditorRoutes to={to} />, { answers: { 'stacks.check': () => check(), ...answers } })
 
-const deployed: Answers = {
+const deployed: FakeHandlers = {
   'stacks.revisions': () => [revision()],
   'stacks.revision': () => ({
     revision: revision(),
@@ -43,34 +43,34 @@ const deployed: Answers = {
     plan: null,
   }),
 }
-const code = () => screen.findByRole('textbox', { name: 'docker-compose.yml' })
+const findEditor = () => screen.findByRole('textbox', { name: 'docker-compose.yml' })
 
 describe('a new stack', () => {
-  it('begins empty, or with files, and wants a name before it is planned', async () => {
-    const drawn = draw('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
+  it('starts from an empty file and requires a name before planning', async () => {
+    const view = renderEditor('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
     expect(await screen.findByRole('heading', { name: 'New stack' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Begin with an empty file' }))
-    expect(await code()).toHaveTextContent('image: nginx')
+    await userEvent.click(screen.getByRole('button', { name: 'Start with an empty file' }))
+    expect(await findEditor()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
-    expect(screen.getByRole('textbox', { name: 'Name of the stack' })).toBeInvalid()
-    expect(drawn.inputsOf('stacks.plan')).toEqual([])
-    await userEvent.type(screen.getByRole('textbox', { name: 'Name of the stack' }), 'shop')
+    expect(screen.getByRole('textbox', { name: 'Stack name' })).toBeInvalid()
+    expect(view.inputsOf('stacks.plan')).toEqual([])
+    await userEvent.type(screen.getByRole('textbox', { name: 'Stack name' }), 'shop')
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
-    await waitFor(() => expect(drawn.inputsOf('stacks.plan')).toHaveLength(1))
+    await waitFor(() => expect(view.inputsOf('stacks.plan')).toHaveLength(1))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Edit files' }))
-    expect(await code()).toBeVisible()
+    expect(await findEditor()).toBeVisible()
   })
 
-  it('takes files of this computer, and says what is missing among them', async () => {
-    draw('/c/c1/stacks/+new')
+  it('accepts uploaded files and reports a missing YAML file', async () => {
+    renderEditor('/c/c1/stacks/+new')
     await screen.findByRole('heading', { name: 'New stack' })
     const field = document.querySelector('input[type=file]')
     if (!(field instanceof HTMLInputElement)) throw new Error('There is no file field.')
     await userEvent.upload(field, [new File(['hello'], 'README.md')])
-    expect(await screen.findByText('There is no YAML file among them.')).toBeVisible()
+    expect(await screen.findByText('None of the selected files is a YAML file.')).toBeVisible()
     await userEvent.upload(field, [new File(['services: {}'], 'compose.yaml'), new File(['A=1'], '.env')])
     const files = await screen.findByRole('region', { name: 'Files' })
     expect(within(files).getByRole('button', { name: /^compose.yaml/ })).toBeVisible()
@@ -80,21 +80,21 @@ describe('a new stack', () => {
   it.each(['C:\\shop', '"C:\\My Stacks\\shop\\compose.yaml"', '/srv/shop/'])(
     'is named after the folder %s',
     async (path) => {
-      draw('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
+      renderEditor('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
       const field = await screen.findByRole('textbox', { name: 'Folder or compose file' })
       fireEvent.change(field, { target: { value: path } })
       fireEvent.submit(field)
-      expect(await screen.findByLabelText('Name of the stack')).toHaveValue('shop')
+      expect(await screen.findByLabelText('Stack name')).toHaveValue('shop')
     },
   )
 
   it('is named after a chosen folder, and omits its .git folder', async () => {
-    draw('/c/c1/stacks/+new')
+    renderEditor('/c/c1/stacks/+new')
     const files = ['shop/compose.yaml', 'shop/.git/HEAD'].map((webkitRelativePath) =>
       Object.assign(new File(['services: {}'], 'file'), { webkitRelativePath }),
     )
     fireEvent.change(await screen.findByLabelText('Folder'), { target: { files } })
-    expect(await screen.findByLabelText('Name of the stack')).toHaveValue('shop')
+    expect(await screen.findByLabelText('Stack name')).toHaveValue('shop')
     expect(screen.getByRole('region', { name: 'Files' })).not.toHaveTextContent('HEAD')
   })
 
@@ -102,58 +102,60 @@ describe('a new stack', () => {
     ['stacks/shop', 'shop'],
     ['shop/deploy/compose.yml', 'shop'],
     ['deploy', 'infra'],
-  ])('from the path %s of a repository is named %s', async (path, name) => {
-    draw(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
+  ])('from the repository path %s is named %s', async (path, name) => {
+    renderEditor(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
       'stacks.readGit': () => source('services: {}'),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Read repository' }))
-    expect(await screen.findByLabelText('Name of the stack')).toHaveValue(name)
+    expect(await screen.findByLabelText('Stack name')).toHaveValue(name)
   })
 
-  it('from Git says why it could not be read', async () => {
-    const drawn = draw('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
+  it('loads its files from Git and is named after the repository', async () => {
+    const view = renderEditor('/c/c1/stacks/+new', {
+      'stacks.readGit': () => source('services: {a: {image: b}}'),
+    })
     const form = within(await screen.findByRole('form', { name: 'From Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
-    expect(await code()).toHaveTextContent('services')
-    expect(screen.getByRole('textbox', { name: 'Name of the stack' })).toHaveValue('shop')
-    expect(drawn.inputsOf('stacks.readGit')).toEqual([
+    expect(await findEditor()).toHaveTextContent('services')
+    expect(screen.getByRole('textbox', { name: 'Stack name' })).toHaveValue('shop')
+    expect(view.inputsOf('stacks.readGit')).toEqual([
       { url: 'https://x.example/shop.git', ref: '', path: '' },
     ])
   })
 })
 
-describe('a stack that is there', () => {
-  it('begins with the files that were deployed last', async () => {
-    draw('/c/c1/stacks/shop/edit', deployed)
-    expect(await code()).toHaveTextContent('image: nginx:3')
+describe('an existing stack', () => {
+  it('opens with the last deployed files', async () => {
+    renderEditor('/c/c1/stacks/shop/edit', deployed)
+    expect(await findEditor()).toHaveTextContent('image: nginx:3')
     expect(screen.getByText('revision 3')).toBeVisible()
   })
 
-  it('that was made elsewhere begins with what is live, and says what that cannot tell', async () => {
-    draw('/c/c1/stacks/shop/edit', {
+  it('opens with an export and its caveats if it was deployed outside Swarmdeck', async () => {
+    renderEditor('/c/c1/stacks/shop/edit', {
       'stacks.revisions': () => [],
       'stacks.export': () => ({
         source: source('services:\n  live: {}\n'),
         notes: ['Secrets hold no value.'],
       }),
     })
-    expect(await code()).toHaveTextContent('live')
+    expect(await findEditor()).toHaveTextContent('live')
     expect(screen.getByText(/Secrets hold no value/)).toBeVisible()
   })
 
-  it('takes the newest files of its repository in place of a draft, which can be brought back', async () => {
+  it('replaces a draft with the latest files from Git, and offers undo', async () => {
     const key = draftKey('c1', 'shop')
-    keepDraft(key, { name: 'shop', source: source('services: {a: {image: mine}}'), begun: 'x' })
+    saveDraft(key, { name: 'shop', source: source('services: {a: {image: mine}}'), begun: 'x' })
     const newest = source('services: {a: {image: theirs}}')
     const answers = {
       ...deployed,
       'stacks.plan': () => plan(),
       'stacks.newestFiles': () => ({ source: newest }),
     }
-    const drawn = draw('/c/c1/stacks/shop/edit?step=plan&files=newest', answers)
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', answers)
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
-    expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
+    expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     expect(readDraft(key)?.source.files[0]?.text).toContain('mine')
   })
@@ -161,7 +163,7 @@ describe('a stack that is there', () => {
   it('offers another path if the newest files cannot be read, and plans the files from there', async () => {
     const git = { url: '/srv/shop', ref: 'main', path: 'old', commit: 'a'.repeat(40) }
     const moved = source('services: {a: {image: moved}}')
-    const drawn = draw('/c/c1/stacks/shop/edit?step=plan&files=newest', {
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', {
       ...deployed,
       'stacks.revisions': () => [revision({ git })],
       'stacks.plan': () => plan(),
@@ -174,32 +176,32 @@ describe('a stack that is there', () => {
     await userEvent.clear(path)
     await userEvent.type(path, 'new{Enter}')
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
-    expect(drawn.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({
+    expect(view.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({
       from: { url: '/srv/shop', ref: 'main', path: 'new' },
     })
-    expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: moved }])
+    expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: moved }])
   })
 
-  it('begins anew once what was drafted runs, however the deploy was left', async () => {
+  it('drops the draft once it is deployed, even if the user left the deploy page', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
     const key = draftKey('c1', 'shop')
-    keepDraft(key, { name: 'shop', source: old, begun: 'x', operation: 'o1' })
-    const drawn = draw('/c/c1/stacks/shop/edit', deployed)
-    expect(await code()).toHaveTextContent('image: nginx:2')
-    drawn.operate(operation({ id: 'o1', state: 'converged' }))
+    saveDraft(key, { name: 'shop', source: old, begun: 'x', operation: 'o1' })
+    const view = renderEditor('/c/c1/stacks/shop/edit', deployed)
+    expect(await findEditor()).toHaveTextContent('image: nginx:2')
+    view.emitOperation(operation({ id: 'o1', state: 'converged' }))
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
     )
     expect(readDraft(key)).toBeNull()
   })
 
-  it('keeps a way back to a discarded draft', async () => {
+  it('can undo discarding a draft', async () => {
     const files = source('services:\n  web:\n    image: mine:1\n')
-    keepDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: '' })
-    draw('/c/c1/stacks/shop/edit', deployed)
-    expect(await code()).toHaveTextContent('image: mine:1')
+    saveDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: '' })
+    renderEditor('/c/c1/stacks/shop/edit', deployed)
+    expect(await findEditor()).toHaveTextContent('image: mine:1')
     await userEvent.click(screen.getByRole('button', { name: 'Draft' }))
-    await userEvent.click(await screen.findByRole('menuitem', { name: 'Discard what was changed' }))
+    await userEvent.click(await screen.findByRole('menuitem', { name: 'Discard changes' }))
     await waitFor(() => expect(readDraft(draftKey('c1', 'shop'))).toBeNull())
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     await waitFor(() =>
@@ -207,52 +209,55 @@ describe('a stack that is there', () => {
     )
   })
 
-  it('keeps what was changed and did not get there, and nothing else', async () => {
+  it('keeps the draft after a failed deploy only if it has edits', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
     const key = draftKey('c1', 'shop')
-    const left = { name: 'shop', source: old, operation: 'o1' }
-    keepDraft(key, { ...left, begun: 'something else' })
-    const drawn = draw('/c/c1/stacks/shop/edit', deployed)
-    drawn.operate(operation({ id: 'o1', state: 'failed' }))
-    expect(await code()).toHaveTextContent('image: nginx:2')
-    drawn.leave()
-    keepDraft(key, { ...left, begun: fingerprint(old) })
-    draw('/c/c1/stacks/shop/edit', deployed).operate(operation({ id: 'o1', state: 'failed' }))
+    const savedDraft = { name: 'shop', source: old, operation: 'o1' }
+    saveDraft(key, { ...savedDraft, begun: 'something else' })
+    const view = renderEditor('/c/c1/stacks/shop/edit', deployed)
+    view.emitOperation(operation({ id: 'o1', state: 'failed' }))
+    expect(await findEditor()).toHaveTextContent('image: nginx:2')
+    view.unmount()
+    saveDraft(key, { ...savedDraft, begun: fingerprint(old) })
+    renderEditor('/c/c1/stacks/shop/edit', deployed).emitOperation(operation({ id: 'o1', state: 'failed' }))
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
     )
   })
 
-  it('gives a secret whose value the engine refused a new name, and plans that', async () => {
+  it('renames a secret whose new value Docker rejected, and plans again', async () => {
     const files = source('secrets:\n  key:\n    file: ./key.txt\n')
-    keepDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: 'x', operation: 'o1' })
-    const drawn = draw('/c/c1/stacks/shop/edit?step=deploy&operation=o1', {
+    saveDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: 'x', operation: 'o1' })
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=deploy&operation=o1', {
       ...deployed,
       'stacks.plan': () => plan(),
     })
     const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' }
     const error = { code: 'engine.conflict', message: 'Another value.', hint: '', retryable: false } as const
-    drawn.operate(operation({ id: 'o1', state: 'failed', error: { ...error, details: { newName } } }))
-    await userEvent.click(await screen.findByRole('button', { name: /^Give it a new name in the file/ }))
+    view.emitOperation(operation({ id: 'o1', state: 'failed', error: { ...error, details: { newName } } }))
+    await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     const text = 'secrets:\n  key:\n    name: shop_key_v2\n    file: ./key.txt\n'
-    expect(drawn.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
+    expect(view.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
     expect(readDraft(draftKey('c1', 'shop'))?.source).toEqual(source(text))
   })
 
-  it('lists what is wrong, and puts the cursor there', async () => {
-    draw('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ problems: [problem()] }) })
-    await code()
+  it('lists problems and moves the cursor to the selected one', async () => {
+    renderEditor('/c/c1/stacks/shop/edit', {
+      ...deployed,
+      'stacks.check': () => check({ problems: [problem()] }),
+    })
+    await findEditor()
     const problems = within(await screen.findByRole('region', { name: 'Problems' }))
     expect(await problems.findByText('1 error')).toBeVisible()
     await userEvent.click(problems.getByRole('button', { name: /There is no key imagee/ }))
-    expect(await code()).toHaveFocus()
+    expect(await findEditor()).toHaveFocus()
     expect(document.querySelector('.cm-activeLineGutter')).toHaveTextContent('3')
     expect(document.querySelector('.cm-lintRange-error')).toHaveTextContent('image:')
   })
 
-  it('shows where the values of variables come from, and sends those that are given', async () => {
-    const drawn = draw('/c/c1/stacks/shop/edit', {
+  it('shows the source of each variable and sends entered values', async () => {
+    const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () =>
         check({
@@ -269,14 +274,14 @@ describe('a stack that is there', () => {
     fireEvent.change(variables.getByLabelText('TAG'), { target: { value: '2.0' } })
     await userEvent.click(screen.getByRole('checkbox', { name: 'debug' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('stacks.check').at(-1)).toMatchObject({
+      expect(view.inputsOf('stacks.check').at(-1)).toMatchObject({
         source: { env: { TAG: '2.0' }, profiles: ['debug'] },
       }),
     )
   })
 
-  it('asks for files that are named and not there', async () => {
-    draw('/c/c1/stacks/shop/edit', {
+  it('offers to add files that are referenced but missing', async () => {
+    renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ missingFiles: [{ path: 'db.txt', neededBy: 'secrets.db' }] }),
     })
@@ -287,9 +292,9 @@ describe('a stack that is there', () => {
     expect(await screen.findByRole('textbox', { name: 'db.txt' })).toBeVisible()
   })
 
-  it('written for one machine is adapted as chosen, and that is taken back', async () => {
+  it('applies the selected Swarm adaptations and can undo them', async () => {
     const adapted: StackSource = source('services:\n  web:\n    image: adapted\n')
-    const drawn = draw('/c/c1/stacks/shop/edit', {
+    const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ fitsSwarm: false }),
       'stacks.adapt': () => ({
@@ -300,7 +305,7 @@ describe('a stack that is there', () => {
             key: 'container_name',
             effect: 'dropped',
             title: 'container_name is left out',
-            reason: 'Swarm names containers itself.',
+            reason: 'Swarm names containers automatically.',
             hint: '',
             on: true,
             switchable: true,
@@ -316,24 +321,24 @@ describe('a stack that is there', () => {
     })
     await userEvent.click(await screen.findByRole('button', { name: 'See what to adapt' }))
     const panel = within(await screen.findByRole('complementary', { name: 'Adapt to the swarm' }))
-    expect(await panel.findByText(/Swarm names containers itself/)).toBeVisible()
+    expect(await panel.findByText(/Swarm names containers automatically/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(panel.getByRole('switch', { name: /container_name/ }))
     await waitFor(() =>
-      expect(drawn.inputsOf('stacks.adapt').at(-1)).toMatchObject({
+      expect(view.inputsOf('stacks.adapt').at(-1)).toMatchObject({
         choices: { 'services.web.container_name': { on: false } },
       }),
     )
     await waitFor(() => expect(panel.getByRole('button', { name: 'Apply 1 change' })).toBeEnabled())
     await userEvent.click(panel.getByRole('button', { name: 'Apply 1 change' }))
-    expect(await code()).toHaveTextContent('image: adapted')
+    expect(await findEditor()).toHaveTextContent('image: adapted')
     await userEvent.click(screen.getByRole('button', { name: 'Undo' }))
-    expect(await code()).toHaveTextContent('image: nginx:3')
+    expect(await findEditor()).toHaveTextContent('image: nginx:3')
   })
 
-  it('builds an image under the name that an engine takes, while the file keeps its variable', async () => {
+  it('builds an image under its resolved name and keeps the variable in the file', async () => {
     const image = 'reg.lab/web:${TAG:-1}'
-    draw('/c/c1/stacks/shop/edit', {
+    renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ fitsSwarm: false }),
       'stacks.adapt': () => ({
@@ -368,18 +373,21 @@ describe('a stack that is there', () => {
     await userEvent.click(await screen.findByRole('button', { name: 'See what to adapt' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Build reg.lab/web:1…' }))
     expect(within(await screen.findByRole('dialog')).getByLabelText('Image')).toHaveValue('reg.lab/web:1')
-    expect(screen.getByText(/^Type the value of TOKEN: it was given for the last deploy/)).toBeVisible()
-    expect(screen.getByLabelText(/^Text: build/)).toHaveValue(image)
+    expect(screen.getByText(/^Enter a value for TOKEN\. Values from the last deploy/)).toBeVisible()
+    expect(screen.getByLabelText(/^Value: build/)).toHaveValue(image)
   })
 
-  it('keeps what was changed when the page is left', async () => {
-    const drawn = draw('/c/c1/stacks/shop/edit', {
+  it('keeps edits after the user leaves the page', async () => {
+    const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ profiles: ['debug'] }),
     })
     await userEvent.click(await screen.findByRole('checkbox', { name: 'debug' }))
-    drawn.leave()
-    draw('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ profiles: ['debug'] }) })
+    view.unmount()
+    renderEditor('/c/c1/stacks/shop/edit', {
+      ...deployed,
+      'stacks.check': () => check({ profiles: ['debug'] }),
+    })
     expect(await screen.findByRole('checkbox', { name: 'debug' })).toBeChecked()
     expect(screen.getByText(/changed, not deployed/)).toBeVisible()
   })

@@ -1,17 +1,17 @@
-// The steps of a stack's files: edit, plan, deploy. The step is in the address, so that back goes back; the editor stays
-// mounted behind the plan, with its undo and its place.
+// Switches between the edit, plan and deploy steps. The step is stored in the URL so that Back works. The editor
+// stays mounted during the other steps to preserve its undo history and cursor position.
 import { Button } from '@mantine/core'
 import { IconCode } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
 import { useNavigate, useSearchParams } from 'react-router'
-import { stackName, type ComposePlace, type StackSource } from '../../../../shared/model/stack.ts'
+import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClusterSelect, useOperations } from '../../../api/cluster.ts'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
-import type { Jump } from './CodeEditor.tsx'
+import type { JumpTarget } from './CodeEditor.tsx'
 import { EditStep } from './EditStep.tsx'
 import { draftKey, moveDraft, readDraft, type StackDraft } from './stackDraft.ts'
 import type { StartingSource } from './startingSource.ts'
@@ -19,10 +19,10 @@ import classes from './Editor.module.css'
 
 export interface StackWorkbenchProps {
   readonly connectionId: string
-  /** Null: a new one. */
+  /** Null for a new stack. */
   readonly stack: string | null
   readonly draft: StackDraft
-  /** What it is compared with; null where nothing runs, or not read yet. */
+  /** The baseline for comparisons. Null for a new stack or while loading. */
   readonly starting: StartingSource | null
   readonly onDraft: (draft: StackDraft) => void
   readonly onDiscard: () => void
@@ -33,12 +33,12 @@ export function StackWorkbench(props: StackWorkbenchProps) {
   const [search, setSearch] = useSearchParams()
   const navigate = useNavigate()
   const operations = useOperations()
-  const [jump, setJump] = useState<Jump | null>(null)
+  const [jump, setJump] = useState<JumpTarget | null>(null)
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
   const operationId = search.get('operation')
   const goTo = (next: Readonly<Record<string, string>>) => setSearch(next)
-  const show = (place: ComposePlace) => {
+  const show = (place: ComposeLocation) => {
     setJump({ file: place.file, line: place.line, column: place.column })
     goTo({})
   }
@@ -89,7 +89,7 @@ export function StackWorkbench(props: StackWorkbenchProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // Its reader may have gone back to the files meanwhile, and typed on.
+            // The user may have returned to the editor and made more changes in the meantime.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))
@@ -131,15 +131,15 @@ interface StepHeadProps {
 }
 
 function StepHead({ connectionId, stack, title, note, children }: StepHeadProps) {
-  const isThere = useClusterSelect(({ services }) => services.some((service) => service.stack === stack))
+  const stackExists = useClusterSelect(({ services }) => services.some((service) => service.stack === stack))
   return (
-    <DetailHead
+    <DetailHeader
       crumb={
-        isThere
+        stackExists
           ? { label: stack, to: address.stack(connectionId, stack) }
           : { label: 'Stacks', to: address.stacks(connectionId) }
       }
-      title={isThere ? title : `${title} of ${stack}`}
+      title={stackExists ? title : `${title}: ${stack}`}
       note={note}
       actions={children}
     />

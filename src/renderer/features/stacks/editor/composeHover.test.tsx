@@ -1,4 +1,4 @@
-// The help that the editor shows for the key under the pointer.
+// Tests the hover help for Compose keys.
 import { fireEvent, screen, waitFor } from '@testing-library/react'
 import { EditorView } from '@codemirror/view'
 import { afterEach, expect, it, vi } from 'vitest'
@@ -13,29 +13,29 @@ const text = `services:
 let view: EditorView
 afterEach(() => view.destroy())
 
-/** Rests the pointer on the first place of `word`. @returns what is called once the editor looks there */
-function pointAt(word: string) {
+/** Hovers over the first occurrence of `word`. Returns a spy that is called when the editor handles the hover. */
+function hoverOver(word: string) {
   view = new EditorView({ doc: text, extensions: composeHover, parent: document.body })
-  // jsdom lays nothing out, so that the place under the pointer is said here.
+  // jsdom has no layout, so the position under the pointer is mocked.
   vi.spyOn(view, 'posAtCoords').mockReturnValue(text.indexOf(word) + 1)
-  const looks = vi.spyOn(view, 'coordsAtPos').mockReturnValue({ left: 0, right: 10, top: 0, bottom: 10 })
+  const hoverSpy = vi.spyOn(view, 'coordsAtPos').mockReturnValue({ left: 0, right: 10, top: 0, bottom: 10 })
   const [line] = view.contentDOM.children
   if (line === undefined) throw new Error('The editor shows no line.')
   fireEvent.mouseMove(line, { clientX: 5, clientY: 5 })
-  return looks
+  return hoverSpy
 }
 
 it.each([
-  ['image', 'image textThe image that tasks run, with its tag or digest.'],
-  ['container_name', /^container_name text.+Swarm names containers itself/],
-])('says of %s what it is, and what Swarm makes of it', async (key, help) => {
-  pointAt(key)
+  ['image', 'image a stringThe image that tasks run, with its tag or digest.'],
+  ['container_name', /^container_name a string.+Swarm names containers automatically/],
+])('describes %s and how Swarm handles it', async (key, help) => {
+  hoverOver(key)
   const name = await screen.findByText(key, { selector: '.sd-hover b' })
   expect(name.parentElement).toHaveTextContent(help)
 })
 
-it.each(['nginx', 'mine'])('says nothing at %s, which is no key that it knows', async (word) => {
-  const looks = pointAt(word)
-  await waitFor(() => expect(looks).toHaveBeenCalled())
+it.each(['nginx', 'mine'])('shows no help for %s, which is not a known key', async (word) => {
+  const hoverSpy = hoverOver(word)
+  await waitFor(() => expect(hoverSpy).toHaveBeenCalled())
   expect(document.querySelector('.sd-hover')).toBeNull()
 })

@@ -1,4 +1,4 @@
-// The names that completion offers: those of the files as last checked, and those of the live cluster.
+// Collects names for editor completion from the last validation result and from the cluster.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { StackCheck } from '../../../../shared/model/stack.ts'
@@ -7,14 +7,14 @@ import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../../api/queries.ts'
 import { shareProfilesQuery } from '../../storage/shareQueries.ts'
 import type { KnownNames } from './composeAssist.ts'
-import { useStacksBlock } from '../../people/useOwnStacks.ts'
+import { useStacksBlock } from '../../people/useStackScope.ts'
 
 export function useKnownNames(check: StackCheck | null): KnownNames {
   const connectionId = useConnectionId()
   const client = useClient()
-  const networks = useClusterSelect((picture) => picture.networks)
-  const services = useClusterSelect((picture) => picture.services)
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const networks = useClusterSelect((state) => state.networks)
+  const services = useClusterSelect((state) => state.services)
+  const nodes = useClusterSelect((state) => state.nodes)
   const shares = useQuery({ ...shareProfilesQuery(client), enabled: useStacksBlock() === null }).data
   const { data: others } = useQuery(objectNamesQuery(client, connectionId))
   const { data: volumes } = useQuery(volumeNamesQuery(client, connectionId))

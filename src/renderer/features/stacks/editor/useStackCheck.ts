@@ -1,4 +1,4 @@
-// What there is to say about the files as they are typed: asked after a pause, and only the latest answer counts.
+// Validates the files as the user types. Requests are debounced, and stale responses are ignored.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/stack.ts'
@@ -6,18 +6,18 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 
 export interface UseStackCheck {
-  /** The last answer; of the present files where `isCurrent`. */
+  /** The most recent result. It matches the current files only if `isCurrent` is true. */
   readonly check: StackCheck | null
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
 }
 
-/** Milliseconds of pause, and those for files so large that sending them costs. */
-const pauseMs = 250
-const largePauseMs = 1_500
-const largeFrom = 500_000
+// Large sources are expensive to send, so they wait longer.
+const DEBOUNCE_MS = 250
+const LARGE_DEBOUNCE_MS = 1_500
+const LARGE_SOURCE_CHARS = 500_000
 
-interface Answer {
+interface CheckResult {
   readonly source: StackSource
   readonly check: StackCheck | null
   readonly error: AppErrorData | null
@@ -25,24 +25,24 @@ interface Answer {
 
 export function useStackCheck(source: StackSource): UseStackCheck {
   const client = useClient()
-  const [answer, setAnswer] = useState<Answer | null>(null)
+  const [result, setResult] = useState<CheckResult | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    const ask = async (): Promise<void> => {
+    const runCheck = async (): Promise<void> => {
       try {
         const check = await client.stacks.check({ source }, { signal: stop.signal })
-        if (!stop.signal.aborted) setAnswer({ source, check, error: null })
+        if (!stop.signal.aborted) setResult({ source, check, error: null })
       } catch (error) {
         if (!stop.signal.aborted)
-          setAnswer((last) => ({ source, check: last?.check ?? null, error: errorData(error) }))
+          setResult((last) => ({ source, check: last?.check ?? null, error: errorData(error) }))
       }
     }
     const size = source.files.reduce((sum, file) => sum + file.text.length, 0)
     const timer = setTimeout(
       () => {
-        void ask()
+        void runCheck()
       },
-      size > largeFrom ? largePauseMs : pauseMs,
+      size > LARGE_SOURCE_CHARS ? LARGE_DEBOUNCE_MS : DEBOUNCE_MS,
     )
     return () => {
       clearTimeout(timer)
@@ -50,8 +50,8 @@ export function useStackCheck(source: StackSource): UseStackCheck {
     }
   }, [client, source])
   return {
-    check: answer?.check ?? null,
-    isCurrent: answer?.source === source,
-    error: answer?.error ?? null,
+    check: result?.check ?? null,
+    isCurrent: result?.source === source,
+    error: result?.error ?? null,
   }
 }

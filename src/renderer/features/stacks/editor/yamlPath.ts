@@ -1,16 +1,15 @@
-// Where a place stands in a YAML text that may be half typed: the keys above it, by indentation alone. Pure; no parser,
-// because a parser has nothing to say about a text that is not right yet.
+// Finds the key path at a cursor position. Uses only indentation, because half-typed YAML often does not parse.
 
-export interface YamlPlace {
-  /** From the top, as in `['services', 'web', 'ports', '[]']`; without the key at the place itself. */
+export interface YamlPosition {
+  /** The parent keys, such as `['services', 'web', 'ports', '[]']`. Excludes the key at the cursor. */
   readonly path: readonly string[]
-  /** Whether a key may stand here, or the value of `key`. */
+  /** Whether the cursor is on a key or on the value of `key`. */
   readonly at: 'key' | 'value'
-  /** The key whose value it is; null at a key, and for a list's item. */
+  /** Null if the cursor is on a key or a list item. */
   readonly key: string | null
-  /** What stands there up to the column. */
+  /** The text of the key or value before the cursor. */
   readonly typed: string
-  /** Column from 0 at which `typed` begins. */
+  /** The zero-based column where `typed` starts. */
   readonly from: number
 }
 
@@ -24,7 +23,7 @@ interface Segment {
 
 const keyPattern = /^("[^"]*"|'[^']*'|[^\s#:'"{}[\],&*!|>%@`-][^:#]*?|-[^\s:#][^:#]*?|<<)\s*:(?=\s|$)/
 
-/** The keys and dashes that a line holds, from the left. */
+/** Splits a line into its list dashes and key, from left to right. */
 export function segmentsOf(line: string): readonly Segment[] {
   const found: Segment[] = []
   let at = line.length - line.trimStart().length
@@ -41,31 +40,32 @@ export function segmentsOf(line: string): readonly Segment[] {
     if (key === null) return found
     const after = rest.slice(key[0].length)
     const value = at + key[0].length + (after.length - after.trimStart().length)
-    found.push({ indent: at, kind: 'key', name: unquoted(key[1] ?? ''), value })
+    found.push({ indent: at, kind: 'key', name: unquote(key[1] ?? ''), value })
     return found
   }
 }
 
-const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
+const unquote = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
 
-/** How far what belongs to the last key of a line is indented; null where the key has its value there. */
-export function indentUnder(line: string): number | null {
+/** Returns the indentation for the children of a line's key, or null if the key has an inline value. */
+export function getChildIndent(line: string): number | null {
   const last = segmentsOf(line).at(-1)
   const isOpen = last?.kind === 'key' && /^(?:[|>][-+\d]*)?\s*(?:#.*)?$/.test(line.slice(last.value))
   return isOpen ? last.indent + 2 : null
 }
 
-/**
- * @param lineAt the text of a line, counted from 0
- * @param column from 0
- */
-export function yamlPlace(lineAt: (line: number) => string, line: number, column: number): YamlPlace {
+/** Lines and columns are zero-based. */
+export function getYamlPosition(
+  lineAt: (line: number) => string,
+  line: number,
+  column: number,
+): YamlPosition {
   const text = lineAt(line)
   const before = segmentsOf(text).filter((each) => each.value <= column && each.indent < column)
   const key = before.find((each) => each.kind === 'key')
   const items = before.filter((each) => each.kind === 'item')
   const indent = before[0]?.indent ?? Math.min(column, text.length - text.trimStart().length)
-  const above = parents(lineAt, line, text.trim() === '' ? column : indent, items.length > 0)
+  const above = findParents(lineAt, line, text.trim() === '' ? column : indent, items.length > 0)
   const path = [...above, ...items.map((each) => each.name)]
   if (key !== undefined) {
     return { path, at: 'value', key: key.name, typed: text.slice(key.value, column), from: key.value }
@@ -75,8 +75,8 @@ export function yamlPlace(lineAt: (line: number) => string, line: number, column
   return { path, at: 'key', key: null, typed: text.slice(start, column), from: start }
 }
 
-/** The keys above a line whose first part stands at `indent`. A list may stand at its key's own column. */
-function parents(
+/** Finds the parent keys of a line that starts at `indent`. List items may have the same indentation as their key. */
+function findParents(
   lineAt: (line: number) => string,
   line: number,
   indent: number,
@@ -84,24 +84,23 @@ function parents(
 ): readonly string[] {
   const path: string[] = []
   let limit = indent
-  let mayShare = isItem
-  for (let at = line - 1; at >= 0 && (limit > 0 || mayShare); at -= 1) {
+  let allowsSameIndent = isItem
+  for (let at = line - 1; at >= 0 && (limit > 0 || allowsSameIndent); at -= 1) {
     const text = lineAt(at)
     if (text.trim() === '' || text.trimStart().startsWith('#')) continue
     for (const segment of [...segmentsOf(text)].reverse()) {
       const isAbove =
-        segment.indent < limit || (mayShare && segment.kind === 'key' && segment.indent === limit)
+        segment.indent < limit || (allowsSameIndent && segment.kind === 'key' && segment.indent === limit)
       if (!isAbove) continue
       path.unshift(segment.name)
       limit = segment.indent
-      mayShare = segment.kind === 'item'
+      allowsSameIndent = segment.kind === 'item'
     }
   }
   return path
 }
 
-/** The key at a place, with the path of its parents; null where none is. */
-export function keyUnder(
+export function findKeyAt(
   lineAt: (line: number) => string,
   line: number,
   column: number,
@@ -114,6 +113,6 @@ export function keyUnder(
   const segment = segmentsOf(lineAt(line)).find((each) => each.kind === 'key')
   if (segment === undefined || column < segment.indent || column > segment.indent + segment.name.length)
     return null
-  const { path } = yamlPlace(lineAt, line, segment.indent)
+  const { path } = getYamlPosition(lineAt, line, segment.indent)
   return { path, key: segment.name, from: segment.indent, to: segment.indent + segment.name.length }
 }

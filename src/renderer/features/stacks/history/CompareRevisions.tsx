@@ -1,4 +1,4 @@
-// Two revisions side by side: what they ask for field by field, their files, and what each one's deploy did.
+// Compares two revisions by configuration, by files, or by the changes that each deploy made.
 import { Button, SegmentedControl, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { lazy, Suspense, useState } from 'react'
@@ -11,11 +11,11 @@ import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
 import { revisionQuery } from '../editor/startingSource.ts'
 import { FieldDiff } from '../plan/FieldDiff.tsx'
-import { kindHeads, nameInFile } from '../plan/planWords.ts'
-import { ComparedPlans } from './ComparedPlans.tsx'
+import { kindHeadings, nameInFile } from '../plan/planLabels.ts'
+import { PlanComparison } from './PlanComparison.tsx'
 import classes from './History.module.css'
 
-// It brings the code editor along, which the page of a stack does not need.
+// Lazy-loaded to keep the code editor out of the stack page's bundle.
 const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySide.tsx')).SideBySide }))
 
 export interface RevisionPair {
@@ -33,7 +33,7 @@ export interface CompareRevisionsProps {
 
 export function CompareRevisions({ connectionId, stack, revisions, pair, onPair }: CompareRevisionsProps) {
   const client = useClient()
-  const [shows, setShows] = useState('services')
+  const [mode, setMode] = useState('services')
   const left = useQuery(revisionQuery(client, connectionId, stack, pair.left))
   const right = useQuery(revisionQuery(client, connectionId, stack, pair.right))
   const data = revisions.map(({ id, number }) => ({ value: id, label: `Revision ${number}` }))
@@ -59,14 +59,14 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
           }}
         />
         <SegmentedControl
-          aria-label="Shown"
+          aria-label="Compare by"
           data={[
-            { value: 'services', label: 'What they ask for' },
+            { value: 'services', label: 'Configuration' },
             { value: 'files', label: 'Files' },
-            { value: 'plan', label: 'What they did' },
+            { value: 'plan', label: 'Changes made' },
           ]}
-          value={shows}
-          onChange={setShows}
+          value={mode}
+          onChange={setMode}
         />
         <Button variant="subtle" size="xs" onClick={() => onPair(null)}>
           Close
@@ -76,16 +76,16 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
         <LoadError error={error} />
       ) : left.data === undefined || right.data === undefined ? (
         <LoadingRows label="Reading both revisions" />
-      ) : shows === 'files' ? (
-        <Files
+      ) : mode === 'files' ? (
+        <FilesDiff
           left={left.data.source}
           right={right.data.source}
           names={[`revision ${left.data.revision.number}`, `revision ${right.data.revision.number}`]}
         />
-      ) : shows === 'plan' ? (
-        <ComparedPlans stack={stack} left={left.data} right={right.data} />
+      ) : mode === 'plan' ? (
+        <PlanComparison stack={stack} left={left.data} right={right.data} />
       ) : (
-        <ComparedThings
+        <ConfigurationDiff
           connectionId={connectionId}
           stack={stack}
           left={left.data.revision}
@@ -96,16 +96,16 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
   )
 }
 
-interface FilesProps {
+interface FilesDiffProps {
   readonly left: StackSource
   readonly right: StackSource
   readonly names: readonly [string, string]
 }
 
-const changes = { same: 'same', changed: 'changed', added: 'added', removed: 'removed' } as const
+const changeLabels = { same: 'same', changed: 'changed', added: 'added', removed: 'removed' } as const
 
-function Files({ left, right, names }: FilesProps) {
-  const pairs = filePairs(left, right)
+function FilesDiff({ left, right, names }: FilesDiffProps) {
+  const pairs = pairFiles(left, right)
   const [chosen, setChosen] = useState<string | null>(null)
   const shown = pairs.find((each) => each.path === chosen) ?? pairs[0]
   if (shown === undefined) return null
@@ -121,7 +121,7 @@ function Files({ left, right, names }: FilesProps) {
               aria-pressed={pair === shown}
               onClick={() => setChosen(pair.path)}
             >
-              {pair.path} · {changes[pair.change]}
+              {pair.path} · {changeLabels[pair.change]}
             </Button>
           ))}
         </div>
@@ -140,18 +140,16 @@ function Files({ left, right, names }: FilesProps) {
   )
 }
 
-// What differs between the files of two revisions. Pure.
-
 export interface FilePair {
   readonly path: string
-  /** Empty where that side has no such file. */
+  /** Empty if the file does not exist in that revision. */
   readonly left: string
   readonly right: string
   readonly change: 'same' | 'changed' | 'added' | 'removed'
 }
 
-/** Every file of either side: those that differ first, compose files before others. */
-export function filePairs(left: StackSource, right: StackSource): readonly FilePair[] {
+/** Pairs all files of both revisions by path. Changed files come first; within each group, Compose files do. */
+export function pairFiles(left: StackSource, right: StackSource): readonly FilePair[] {
   const paths = [...new Set([...right.compose, ...left.compose, ...pathsOf(right), ...pathsOf(left)])]
   const pairs = paths.map((path) => {
     const a = textOf(left, path)
@@ -169,16 +167,16 @@ const pathsOf = (source: StackSource): readonly string[] => source.files.map((fi
 const textOf = (source: StackSource, path: string): string | null =>
   source.files.find((file) => file.path === path)?.text ?? null
 
-// What two revisions ask the swarm for: a panel for each service or other thing that differs, with its fields side by side.
+// Shows a field diff for each service or other resource that differs between two revisions.
 
-interface ComparedThingsProps {
+interface ConfigurationDiffProps {
   readonly connectionId: string
   readonly stack: string
   readonly left: StackRevision
   readonly right: StackRevision
 }
 
-function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProps) {
+function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDiffProps) {
   const client = useClient()
   const { data, error } = useQuery({
     queryKey: ['c', connectionId, 'comparedRevisions', stack, left.id, right.id],
@@ -188,38 +186,48 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
     retry: false,
   })
   if (error !== null) return <LoadError error={error} />
-  if (data === undefined) return <LoadingRows label="Comparing what they ask for" />
+  if (data === undefined) return <LoadingRows label="Comparing configurations" />
   if (data.unread.length > 0)
     return (
       <p className={classes.none}>
-        The variables that were given for revision {data.unread.join(' and ')} are no longer known, so only
-        the files can be compared.
+        The variables of revision {data.unread.join(' and ')} are no longer available, so only the files can
+        be compared.
       </p>
     )
-  const ordered = kindHeads.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
-  const differ = ordered.filter((item) => item.verb !== 'leave')
+  const ordered = kindHeadings.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
+  const changedItems = ordered.filter((item) => item.verb !== 'leave')
   const same = ordered.filter((item) => item.verb === 'leave')
-  const heads = [`Revision ${left.number}`, `Revision ${right.number}`] as const
+  const headings = [`Revision ${left.number}`, `Revision ${right.number}`] as const
   return (
     <div className={classes.things}>
-      {differ.length === 0 && <p className={classes.none}>Both ask for the same.</p>}
-      {differ.map((item) => (
-        <Panel key={`${item.kind} ${item.name}`} title={item.name} count={clauseOf(item, heads)} flush>
-          <FieldDiff item={item} heads={heads} />
+      {changedItems.length === 0 && (
+        <p className={classes.none}>Both revisions have the same configuration.</p>
+      )}
+      {changedItems.map((item) => (
+        <Panel
+          key={`${item.kind} ${item.name}`}
+          title={item.name}
+          count={describeDifference(item, headings)}
+          flush
+        >
+          <FieldDiff item={item} headings={headings} />
         </Panel>
       ))}
       {same.length > 0 && (
         <p className={typography.note}>
-          The same in both: {same.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}.
+          Unchanged: {same.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}.
         </p>
       )}
     </div>
   )
 }
 
-function clauseOf({ verb, fields, fieldCount, kind }: PlanItem, heads: readonly [string, string]): string {
-  const what = kind === 'service' ? '' : `${kind} · `
-  if (verb === 'create') return `${what}only in ${heads[1].toLowerCase()}`
-  if (verb === 'remove') return `${what}only in ${heads[0].toLowerCase()}`
-  return `${what}${fields.length} of ${formatPlural(fieldCount, 'field')} differ`
+function describeDifference(
+  { verb, fields, fieldCount, kind }: PlanItem,
+  headings: readonly [string, string],
+): string {
+  const prefix = kind === 'service' ? '' : `${kind} · `
+  if (verb === 'create') return `${prefix}only in ${headings[1].toLowerCase()}`
+  if (verb === 'remove') return `${prefix}only in ${headings[0].toLowerCase()}`
+  return `${prefix}${fields.length} of ${formatPlural(fieldCount, 'field')} differ`
 }

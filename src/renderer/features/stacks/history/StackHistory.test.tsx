@@ -1,24 +1,24 @@
-// What was deployed before: outcomes, the comparison of two, and the way back.
+// Tests the revision list, revision comparison and rollback links.
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { item, plan, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { filePairs } from './CompareRevisions.tsx'
+import { pairFiles } from './CompareRevisions.tsx'
 import { StackHistory } from './StackHistory.tsx'
 
-const three = [
+const sampleRevisions = [
   revision(),
   revision({ id: 'r2', number: 2, outcome: 'rolledBack', detail: 'shop_web did not start.' }),
   revision({ id: 'r1', number: 1, created: 4, updated: 0 }),
 ]
 
-const draw = (revisions = three) =>
-  drawCluster(<StackHistory connectionId="c1" stack="shop" />, {
+const renderHistory = (revisions = sampleRevisions) =>
+  renderCluster(<StackHistory connectionId="c1" stack="shop" />, {
     answers: {
       'stacks.revisions': () => revisions,
       'stacks.revision': ({ revision: id }: { readonly revision: string }) => ({
-        revision: three.find((each) => each.id === id) ?? revision(),
+        revision: sampleRevisions.find((each) => each.id === id) ?? revision(),
         source: source(`services:\n  web:\n    image: nginx:${id}\n`),
         plan: plan({ items: [item({ name: `shop_of_${id}` })] }),
       }),
@@ -29,30 +29,30 @@ const draw = (revisions = three) =>
     },
   })
 
-it('each revision says how it ended, and the newest cannot be gone back to', async () => {
-  draw()
+it('shows the outcome of each revision and disables rollback to the current one', async () => {
+  renderHistory()
   const rows = within(await screen.findByRole('table', { name: 'Revisions of shop' })).getAllByRole('row')
   expect(rows).toHaveLength(4)
   expect(rows[2]).toHaveTextContent('2Rolled back1 updated shop_web did not start.')
   expect(rows[3]).toHaveTextContent('4 created')
-  expect(screen.getByRole('button', { name: 'Go back to 3…' })).toHaveAccessibleDescription(
-    'This is what was deployed last; Redeploy puts back what was changed by hand',
+  expect(screen.getByRole('button', { name: 'Roll back to 3…' })).toHaveAccessibleDescription(
+    'This is the current revision. Use Redeploy to revert manual changes',
   )
   expect(await accessibilityFindings()).toEqual([])
-  expect(screen.getByRole('link', { name: 'Go back to 1…' })).toHaveAttribute(
+  expect(screen.getByRole('link', { name: 'Roll back to 1…' })).toHaveAttribute(
     'href',
     expect.stringContaining('/stacks/shop/history/r1'),
   )
 })
 
-it('two of them are compared by what they ask for, by their files, and by what each did', async () => {
-  draw()
+it('compares two revisions by configuration, files and changes made', async () => {
+  renderHistory()
   await userEvent.click(await screen.findByRole('button', { name: 'Compare revision 2' }))
   const comparison = within(await screen.findByRole('region', { name: 'Comparison' }))
   expect(await comparison.findByRole('region', { name: 'shop_web' })).toHaveTextContent(
     'FieldRevision 1Revision 2~imagenginx:1.26nginx:1.27',
   )
-  expect(comparison.getByText('The same in both: service db.')).toBeVisible()
+  expect(comparison.getByText('Unchanged: service db.')).toBeVisible()
   await userEvent.click(comparison.getByRole('radio', { name: 'Files' }))
   expect(
     await comparison.findByRole('textbox', { name: 'docker-compose.yml of revision 1' }),
@@ -60,15 +60,15 @@ it('two of them are compared by what they ask for, by their files, and by what e
   expect(comparison.getByRole('textbox', { name: 'docker-compose.yml of revision 2' })).toHaveTextContent(
     'nginx:r2',
   )
-  await userEvent.click(comparison.getByRole('radio', { name: 'What they did' }))
-  const did = within(await comparison.findByRole('table', { name: 'What they did' }))
-  expect(did.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not in it Updateimage')
-  expect(did.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
+  await userEvent.click(comparison.getByRole('radio', { name: 'Changes made' }))
+  const changes = within(await comparison.findByRole('table', { name: 'Changes made' }))
+  expect(changes.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not included Updateimage')
+  expect(changes.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
 })
 
-it('a stack that was made elsewhere has none, and says what to do', async () => {
-  draw([])
-  expect(await screen.findByRole('heading', { name: 'Not deployed from here yet' })).toBeVisible()
+it('shows an empty state for a stack that was deployed outside Swarmdeck', async () => {
+  renderHistory([])
+  expect(await screen.findByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
   expect(screen.getByRole('link', { name: 'Edit shop' })).toBeVisible()
 })
 
@@ -77,7 +77,7 @@ it('files that differ come first', () => {
     ...source('a'),
     files: [...source('a').files, { path: 'x', text: '', encoding: 'utf8' as const }],
   }
-  expect(filePairs(left, source('b')).map(({ path, change }) => [path, change])).toEqual([
+  expect(pairFiles(left, source('b')).map(({ path, change }) => [path, change])).toEqual([
     ['docker-compose.yml', 'changed'],
     ['x', 'removed'],
   ])

@@ -1,4 +1,4 @@
-// What was deployed of a stack from here, newest first: its outcome, its files, and the way back to it.
+// Lists a stack's revisions, newest first, with buttons to compare them and roll back.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { Button } from '@mantine/core'
@@ -13,11 +13,11 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { LoadError } from '../../../ui/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../editor/startingSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
-import { revisionCounts, revisionStatus } from './revisionWords.ts'
+import { formatRevisionCounts, revisionStatus } from './revisionLabels.ts'
 import classes from './History.module.css'
 
 export interface StackHistoryProps {
@@ -27,9 +27,9 @@ export interface StackHistoryProps {
 
 export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   const client = useClient()
-  const answer = useQuery(revisionsQuery(client, connectionId, stack))
-  const refetch = answer.refetch
-  // Each deploy that begins or ends here is a revision that came or changed; so may be the update of a service.
+  const query = useQuery(revisionsQuery(client, connectionId, stack))
+  const refetch = query.refetch
+  // Refetch when a deploy or service update starts or finishes, because either can add or change a revision.
   const deploys = useOperations()
     .filter((each) => each.connectionId === connectionId && `${each.target.name}_`.startsWith(`${stack}_`))
     .map((each) => `${each.id} ${each.state}`)
@@ -37,32 +37,32 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   useEffect(() => {
     if (deploys !== '') void refetch()
   }, [deploys, refetch])
-  if (answer.error !== null) {
+  if (query.error !== null) {
     return (
       <LoadError
         errorTitle={`The history of ${stack} could not be read.`}
-        error={answer.error}
-        onRetry={() => void answer.refetch()}
+        error={query.error}
+        onRetry={() => void query.refetch()}
       />
     )
   }
-  if (answer.data === undefined) return <LoadingRows label={`Reading the history of ${stack}`} />
-  if (answer.data.length === 0) {
+  if (query.data === undefined) return <LoadingRows label={`Reading the history of ${stack}`} />
+  if (query.data.length === 0) {
     return (
       <EmptyState
-        title="Not deployed from here yet"
+        title="Not deployed with Swarmdeck yet"
         action={
           <Button component={Link} to={address.editStack(connectionId, stack)}>
             Edit {stack}
           </Button>
         }
       >
-        Each deploy from here keeps its files, its plan and its outcome. This stack was made elsewhere; its
-        files can be made from what is live.
+        Swarmdeck saves the files, plan and outcome of each deploy. This stack was created elsewhere. Edit it
+        to generate files from its running services.
       </EmptyState>
     )
   }
-  return <Revisions connectionId={connectionId} stack={stack} revisions={answer.data} />
+  return <Revisions connectionId={connectionId} stack={stack} revisions={query.data} />
 }
 
 interface RevisionsProps extends StackHistoryProps {
@@ -86,14 +86,14 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
               label: 'Outcome',
               render: (revision) => {
                 const { status, word } = revisionStatus(revision)
-                return <StatusWord status={status}>{word}</StatusWord>
+                return <StatusLabel status={status}>{word}</StatusLabel>
               },
             },
             {
-              label: 'What it did',
+              label: 'Changes',
               render: (revision) => (
                 <>
-                  {revisionCounts(revision)}
+                  {formatRevisionCounts(revision)}
                   {revision.detail !== '' && <span className={typography.note}> {revision.detail}</span>}
                 </>
               ),
@@ -124,7 +124,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
                   >
                     Compare
                   </Button>
-                  <GoBack
+                  <RollBackButton
                     to={address.restoreStack(connectionId, stack, revision.id)}
                     number={revision.number}
                     isLive={revision === newest && revision.outcome === 'converged'}
@@ -148,24 +148,24 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
   )
 }
 
-interface GoBackProps {
+interface RollBackButtonProps {
   readonly to: string
   readonly number: number
-  /** Even then somebody may have changed it by hand, and the plan of its files tells. */
+  /** True for the current revision, even if the stack has been changed manually since. */
   readonly isLive: boolean
 }
 
-/** Leads to the plan, which says what going back does. */
-function GoBack({ to, number, isLive }: GoBackProps) {
+/** Opens the rollback plan. Nothing changes until the user confirms it. */
+function RollBackButton({ to, number, isLive }: RollBackButtonProps) {
   return isLive ? (
-    <DisabledReason reason="This is what was deployed last; Redeploy puts back what was changed by hand">
+    <DisabledReason reason="This is the current revision. Use Redeploy to revert manual changes">
       <Button variant="default" size="xs">
-        Go back to {number}…
+        Roll back to {number}…
       </Button>
     </DisabledReason>
   ) : (
     <Button variant="default" size="xs" component={Link} to={to}>
-      Go back to {number}…
+      Roll back to {number}…
     </Button>
   )
 }

@@ -1,4 +1,4 @@
-// A deploy under way or ended: each step with its outcome, the services as they run, and how to go on.
+// Shows a running or finished deploy: its steps, the current state of the services, and next actions.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -20,23 +20,23 @@ import { ReplicaBar } from '../../../ui/ReplicaBar.tsx'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
-import { tellFailure } from '../../connections/tellFailure.ts'
+import { notifyError } from '../../connections/notifyError.ts'
 import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
 import { OperationSteps } from '../../operations/OperationSteps.tsx'
 import { serviceReason } from '../../services/serviceColumns.tsx'
 import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
-import { NewNameButton, type FilesAtHand } from './NewNameButton.tsx'
+import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
 
 export interface DeployProgressProps {
   readonly connectionId: string
   readonly stack: string
-  /** Null where the program no longer knows it. */
+  /** Null if the operation was cleared or lost in a restart. */
   readonly operation: Operation | null
-  readonly files: FilesAtHand
+  readonly files: EditableFiles
   readonly onEdit: () => void
   readonly onPlanAgain: () => void
 }
@@ -46,25 +46,25 @@ export function DeployProgress(props: DeployProgressProps) {
   if (operation === null) {
     return (
       <EmptyState
-        title="This deploy is no longer known here"
+        title="This deploy’s progress is no longer available"
         action={
           <Button component={Link} to={address.stack(connectionId, stack)}>
             Open {stack}
           </Button>
         }
       >
-        Swarmdeck was started again since, or it was cleared from the list. The stack’s history has its
+        Swarmdeck has restarted, or the deploy was cleared from the list. See the stack’s history for the
         outcome.
       </EmptyState>
     )
   }
   const { status, word } = operationStatus(operation)
-  const last = operation.log.at(-1)?.text
+  const lastLogLine = operation.log.at(-1)?.text
   return (
     <>
       <div className={classes.outcome} role="status" data-state={operation.state}>
         <StatusGlyph status={status} size={16} label={word} />
-        <span>{outcomeSentence(stack, operation)}</span>
+        <span>{describeOutcome(stack, operation)}</span>
         <OperationProgress operation={operation} />
         <span>
           {operation.detail}
@@ -81,10 +81,10 @@ export function DeployProgress(props: DeployProgressProps) {
         >
           {operation.error !== null && <Failure error={operation.error} files={files} />}
           <OperationSteps operation={operation} />
-          {operation.steps.length === 0 && <span className={typography.faint}>Begins now.</span>}
-          {operation.state === 'converged' && last?.startsWith('Open http') === true && (
+          {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
+          {operation.state === 'converged' && lastLogLine?.startsWith('Open http') === true && (
             <p className={classes.open}>
-              <LinkedText text={last} />
+              <LinkedText text={lastLogLine} />
             </p>
           )}
         </Panel>
@@ -112,20 +112,20 @@ export function DeployProgress(props: DeployProgressProps) {
   )
 }
 
-const refusedObject = z.object({ newName: newObjectName })
+const renameDetails = z.object({ newName: newObjectName })
 
 interface FailureProps {
   readonly error: AppErrorData
-  readonly files: FilesAtHand
+  readonly files: EditableFiles
 }
 
-/** A secret that turned out to have another value is settled here; nobody could know before. */
+/** Offers to rename a secret whose value changed. Docker hides secret values, so the plan could not detect it. */
 function Failure({ error, files }: FailureProps) {
-  const refused = refusedObject.safeParse(error.details)
+  const details = renameDetails.safeParse(error.details)
   return (
     <ErrorNotice
       error={error}
-      action={refused.success && <NewNameButton files={files} newName={refused.data.newName} />}
+      action={details.success && <RenameInFileButton files={files} newName={details.data.newName} />}
     />
   )
 }
@@ -133,14 +133,14 @@ function Failure({ error, files }: FailureProps) {
 const outcomes: Readonly<Record<Operation['state'], (stack: string) => string>> = {
   running: (stack) => `${stack} is being deployed.`,
   converged: (stack) => `${stack} is deployed.`,
-  rolledBack: (stack) => `${stack} was deployed in part: an update was rolled back.`,
-  paused: (stack) => `${stack} was deployed in part: an update paused and waits for a decision.`,
-  failed: (stack) => `${stack} is not deployed as planned.`,
-  superseded: (stack) => `Another change of ${stack} took this one’s place.`,
-  detached: (stack) => `${stack} is no longer followed; the cluster goes on by itself.`,
-  stopped: (stack) => `The deploy of ${stack} was stopped; what had not begun is left out.`,
+  rolledBack: (stack) => `${stack} was partially deployed: an update was rolled back.`,
+  paused: (stack) => `${stack} was partially deployed: an update is paused and needs your decision.`,
+  failed: (stack) => `${stack} was not deployed as planned.`,
+  superseded: (stack) => `A newer change to ${stack} superseded this deploy.`,
+  detached: (stack) => `Swarmdeck stopped following the deploy of ${stack}. It continues in the cluster.`,
+  stopped: (stack) => `The deploy of ${stack} was stopped. The remaining steps were skipped.`,
 }
-const outcomeSentence = (stack: string, { state }: Operation): string => outcomes[state](stack)
+const describeOutcome = (stack: string, { state }: Operation): string => outcomes[state](stack)
 
 function StopButton({ operation }: { readonly operation: Operation }) {
   const client = useClient()
@@ -149,7 +149,7 @@ function StopButton({ operation }: { readonly operation: Operation }) {
     setStopping(true)
     client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
       setStopping(false)
-      tellFailure(error)
+      notifyError(error)
     })
   }
   return (
@@ -160,19 +160,19 @@ function StopButton({ operation }: { readonly operation: Operation }) {
 }
 
 function StackServices({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
-  const services = useClusterSelect((picture) => picture.services)
-  const own = services.filter((service) => service.stack === stack)
+  const services = useClusterSelect((state) => state.services)
+  const stackServices = services.filter((service) => service.stack === stack)
   return (
-    <Panel title="Services" count={own.length} flush>
+    <Panel title="Services" count={stackServices.length} flush>
       <SimpleTable
         label={`Services of ${stack}`}
-        rows={own}
+        rows={stackServices}
         rowId={(service) => service.id}
         columns={[
           {
             render: (service) => {
               const { status, word } = serviceStatus(service)
-              return <StatusWord status={status}>{word}</StatusWord>
+              return <StatusLabel status={status}>{word}</StatusLabel>
             },
           },
           {

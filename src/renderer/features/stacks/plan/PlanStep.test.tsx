@@ -1,4 +1,4 @@
-// The plan page: sentence first, only what changes marked, choices that plan again, and a button that says why it waits.
+// Tests the plan step: its summary, field diff, options and Deploy button.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useMemo, useState } from 'react'
@@ -8,35 +8,35 @@ import type { StackPlan, StackSource } from '../../../../shared/model/stack.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
-} from '../../../../testing/renderer/testCluster.tsx'
+  renderCluster,
+  type FakeHandlers,
+} from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { field, item, plan, problem, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
-const itsFiles = { source: source() }
+const defaultInput = { source: source() }
 
-function draw(answers: Answers, picture = {}) {
-  const seen = { onShow: vi.fn(), onCancel: vi.fn(), onAccepted: vi.fn() }
-  const drawn = drawCluster(
+function renderPlan(answers: FakeHandlers, state = {}) {
+  const callbacks = { onShow: vi.fn(), onCancel: vi.fn(), onAccepted: vi.fn() }
+  const view = renderCluster(
     <PlanStep
       connectionId="c1"
       stack="shop"
-      planned={itsFiles}
+      planned={defaultInput}
       renderHead={(note) => <h1>Plan {note}</h1>}
-      {...seen}
+      {...callbacks}
     />,
-    { answers, picture },
+    { answers, snapshot: state },
   )
-  return { ...drawn, ...seen }
+  return { ...view, ...callbacks }
 }
-const planned = (part: Partial<StackPlan>): Answers => ({ 'stacks.plan': () => plan(part) })
+const stubPlan = (overrides: Partial<StackPlan>): FakeHandlers => ({ 'stacks.plan': () => plan(overrides) })
 
 describe('a plan', () => {
-  it('says first what deploying does, then shows only what changes of each field', async () => {
-    draw(
-      planned({
+  it('shows a summary and highlights only the changed part of each field', async () => {
+    renderPlan(
+      stubPlan({
         items: [
           item({
             fields: [
@@ -50,7 +50,7 @@ describe('a plan', () => {
         ],
       }),
     )
-    expect(await screen.findByRole('status', { name: 'What deploying does' })).toHaveTextContent(
+    expect(await screen.findByRole('status', { name: 'Plan summary' })).toHaveTextContent(
       '1 service changes, 6 tasks restart; nothing is removed.',
     )
     const rows = within(screen.getByRole('region', { name: 'shop_web' }))
@@ -60,7 +60,7 @@ describe('a plan', () => {
       '~imageshop/web:5.8.2shop/web:5.9.0',
       '+env.FEATUREnot set1',
       '−labels.old10removed',
-      '~replicaschanged by hand53',
+      '~replicaschanged manually53',
     ])
     const marks = [...document.querySelectorAll('mark')].map((mark) => mark.textContent)
     expect(marks.slice(0, 2)).toEqual(['5.8.2', '5.9.0'])
@@ -70,28 +70,28 @@ describe('a plan', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('is made again with another choice, and deployed as it was shown', async () => {
-    const drawn = draw({
+  it('is recomputed when an option changes, and deployed as shown', async () => {
+    const view = renderPlan({
       'stacks.plan': ({ prune }: { readonly prune: boolean }) =>
         plan({ id: prune ? 'pruned' : 'plain', commands: [prune ? 'docker --prune' : 'docker'] }),
       'actions.run': () => operation({ id: 'o7' }),
     })
     await userEvent.click(await screen.findByRole('checkbox', { name: 'Prune services not in the file' }))
     expect(await screen.findByText('docker --prune')).toBeVisible()
-    expect(drawn.inputsOf('stacks.plan')).toEqual([
+    expect(view.inputsOf('stacks.plan')).toEqual([
       expect.objectContaining({ prune: false }),
       expect.objectContaining({ prune: true }),
     ])
     await waitFor(() => expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeEnabled())
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
-    await waitFor(() => expect(drawn.onAccepted).toHaveBeenCalledWith(expect.objectContaining({ id: 'o7' })))
-    expect(drawn.inputsOf('actions.run')).toEqual([
+    await waitFor(() => expect(view.onAccepted).toHaveBeenCalledWith(expect.objectContaining({ id: 'o7' })))
+    expect(view.inputsOf('actions.run')).toEqual([
       { connectionId: 'c1', action: { kind: 'stack.deploy', stack: 'shop', plan: 'pruned' } },
     ])
   })
 
-  it('of a revision says by itself whether services go, which can be chosen otherwise', async () => {
-    const drawn = drawCluster(
+  it('for a revision sets a default for pruning, which the user can override', async () => {
+    const view = renderCluster(
       <PlanStep
         connectionId="c1"
         stack="shop"
@@ -107,26 +107,26 @@ describe('a plan', () => {
         },
       },
     )
-    const removes = await screen.findByRole('checkbox', { name: 'Prune services not in the file' })
-    await waitFor(() => expect(removes).toBeChecked())
-    await userEvent.click(removes)
-    await waitFor(() => expect(removes).not.toBeChecked())
-    expect(drawn.inputsOf('stacks.planRevision')).toEqual([
+    const pruneCheckbox = await screen.findByRole('checkbox', { name: 'Prune services not in the file' })
+    await waitFor(() => expect(pruneCheckbox).toBeChecked())
+    await userEvent.click(pruneCheckbox)
+    await waitFor(() => expect(pruneCheckbox).not.toBeChecked())
+    expect(view.inputsOf('stacks.planRevision')).toEqual([
       expect.not.objectContaining({ prune: expect.anything() }),
       expect.objectContaining({ prune: false }),
     ])
   })
 
-  it('keeps the files out of what the page remembers', async () => {
-    const drawn = draw(planned({}))
+  it('keeps file contents out of the query cache', async () => {
+    const view = renderPlan(stubPlan({}))
     await screen.findByRole('region', { name: 'shop_web' })
-    expect(drawn.kept()).not.toContain('services:')
+    expect(view.dumpCache()).not.toContain('services:')
   })
 
-  it('cannot be deployed where it is blocked, and leads to the place of what blocks it', async () => {
+  it('cannot be deployed if it has an error, and links to the error in the file', async () => {
     const place = { file: 'docker-compose.yml', line: 7, column: 3, endLine: 7, endColumn: 9 }
-    const drawn = draw(
-      planned({
+    const view = renderPlan(
+      stubPlan({
         blocked: true,
         findings: [
           {
@@ -142,28 +142,28 @@ describe('a plan', () => {
     )
     expect(await screen.findByText('There is no network edge.')).toBeVisible()
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toHaveAccessibleDescription(
-      /forbids deploying/,
+      /Fix the errors in the plan/,
     )
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
-    expect(drawn.inputsOf('actions.run')).toEqual([])
+    expect(view.inputsOf('actions.run')).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Show in file: docker-compose.yml, line 7' }))
-    expect(drawn.onShow).toHaveBeenCalledWith(place)
+    expect(view.onShow).toHaveBeenCalledWith(place)
   })
 
-  it('gives a changed config or secret a new name in the files, and is made again with them', async () => {
+  it('renames a changed config or secret in the files and is then recomputed', async () => {
     const text = 'configs:\n  motd:\n    file: ./motd.txt\n'
     const newName = { kind: 'config', key: 'motd', name: 'shop_motd_v2' } as const
     const finding = {
       severity: 'error',
       code: 'plan.dataChanged',
-      message: 'The content of config shop_motd is another than the live one.',
+      message: 'The content of config shop_motd differs from the deployed content.',
       hint: '',
       item: 'shop_motd',
       kind: 'config',
       place: null,
       newName,
     } as const
-    function Planned() {
+    function EditablePlan() {
       const [files, setFiles] = useState(source(text))
       return (
         <PlanStep
@@ -177,20 +177,20 @@ describe('a plan', () => {
         />
       )
     }
-    const isNamed = (given: StackSource) => given.files[0]?.text.includes('name: shop_motd_v2') === true
-    drawCluster(<Planned />, {
+    const isRenamed = (given: StackSource) => given.files[0]?.text.includes('name: shop_motd_v2') === true
+    renderCluster(<EditablePlan />, {
       answers: {
         'stacks.plan': (asked: { readonly source: StackSource }) =>
-          isNamed(asked.source) ? plan() : plan({ blocked: true, findings: [finding] }),
+          isRenamed(asked.source) ? plan() : plan({ blocked: true, findings: [finding] }),
       },
     })
-    await userEvent.click(await screen.findByRole('button', { name: /^Give it a new name in the file/ }))
+    await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
     await waitFor(() => expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeEnabled())
     expect(screen.queryByText(finding.message)).toBeNull()
   })
 
-  it('of files that are not right shows each problem with its place', async () => {
-    draw({
+  it('for invalid files shows each problem with its location', async () => {
+    renderPlan({
       'stacks.plan': () =>
         Promise.reject(
           new AppError('compose.invalid', 'The files have 1 error.', { details: { problems: [problem()] } }),
@@ -201,25 +201,25 @@ describe('a plan', () => {
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeDisabled()
   })
 
-  it('that is too old is said so where it is deployed, and can be made again', async () => {
-    let refusals = 1
-    const drawn = draw({
+  it('shows an error on deploy if it has expired, and can be recomputed', async () => {
+    let failuresLeft = 1
+    const view = renderPlan({
       'stacks.plan': () => plan(),
       'actions.run': () =>
-        refusals-- > 0
-          ? Promise.reject(new AppError('stack.planGone', 'The plan is no longer held.'))
+        failuresLeft-- > 0
+          ? Promise.reject(new AppError('stack.planGone', 'The plan has expired.'))
           : operation(),
     })
     await waitFor(() => expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeEnabled())
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     expect(await screen.findByText('shop was not deployed.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Plan again' }))
-    await waitFor(() => expect(drawn.inputsOf('stacks.plan')).toHaveLength(2))
+    await waitFor(() => expect(view.inputsOf('stacks.plan')).toHaveLength(2))
     expect(screen.queryByText('shop was not deployed.')).toBeNull()
   })
 
-  it('can be looked at but not deployed on a read-only connection', async () => {
-    draw(planned({}), { connection: connection({ readOnly: true }) })
+  it('can be viewed but not deployed on a read-only connection', async () => {
+    renderPlan(stubPlan({}), { connection: connection({ readOnly: true }) })
     await screen.findByRole('region', { name: 'shop_web' })
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toHaveAccessibleDescription(
       'This connection is read-only',
@@ -231,7 +231,7 @@ describe('a plan that leaves data behind', () => {
   it('is deployed only after the checkbox is selected', async () => {
     const dataRisks = [{ service: 'shop_db', volumes: ['db'], text: 'It moves.', detail: '' }]
     const run = vi.fn(() => operation())
-    draw({ ...planned({ dataRisks }), 'actions.run': run })
+    renderPlan({ ...stubPlan({ dataRisks }), 'actions.run': run })
     const consent = await screen.findByRole('checkbox', { name: /without the current data/ })
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     expect(run).not.toHaveBeenCalled()

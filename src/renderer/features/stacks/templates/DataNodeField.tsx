@@ -1,22 +1,22 @@
-// Chooses the node that keeps the volumes of a stack, by its free disk.
+// Selects the node that stores a stack's volumes, and shows each node's free disk space.
 import { Select } from '@mantine/core'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { useCluster } from '../../../api/cluster.ts'
 import { formatBytes } from '../../../ui/format.ts'
-import { nodesFor } from './templateForm.ts'
+import { findDataNodes } from './templateForm.ts'
 import { useFreeDisk } from './useFreeDisk.ts'
 
 export interface NodeChoice {
   readonly hostname: string
-  /** Bytes; null where it was not measured. */
+  /** Free disk space in bytes; null if it was not measured. */
   readonly free: number | null
 }
 
-/** The one with the most free disk first. */
-export function useNodeChoices(place: TemplateEntry['place']): readonly NodeChoice[] {
+/** Sorted by free disk space, largest first. */
+export function useNodeChoices(placement: TemplateEntry['place']): readonly NodeChoice[] {
   const { nodes } = useCluster()
   const freeDisk = useFreeDisk()
-  return nodesFor(place, { nodes, freeDisk }).map(({ id, hostname }) => ({
+  return findDataNodes(placement, { nodes, freeDisk }).map(({ id, hostname }) => ({
     hostname,
     free: freeDisk.get(id) ?? null,
   }))
@@ -25,7 +25,7 @@ export function useNodeChoices(place: TemplateEntry['place']): readonly NodeChoi
 interface DataNodeFieldProps {
   readonly label: string
   readonly choices: readonly NodeChoice[]
-  /** What the program needs, as in `5 GiB or more`. */
+  /** The app's storage requirement, such as `5 GiB or more`. */
   readonly storage?: string
   readonly value: string
   readonly onChange: (hostname: string) => void
@@ -33,21 +33,21 @@ interface DataNodeFieldProps {
 }
 
 export function DataNodeField({ label, choices, storage = '', value, onChange, error }: DataNodeFieldProps) {
-  const isRoomiest = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
-  const needed = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
-  const isFull = ({ free }: NodeChoice): boolean => free !== null && free < needed
-  // Where no node has room, the user decides.
-  const hasRoom = !choices.every(isFull)
+  const hasMostFreeSpace = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
+  const requiredBytes = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
+  const isFull = ({ free }: NodeChoice): boolean => free !== null && free < requiredBytes
+  // If no node has enough space, all nodes stay selectable.
+  const anyNodeHasSpace = !choices.every(isFull)
   return (
     <Select
       label={label}
       placeholder="Choose a node"
       inputWrapperOrder={['label', 'input', 'description', 'error']}
       description={
-        !hasRoom && choices.length > 0
-          ? `No node has ${formatBytes(needed)} free: it may run out of space.`
-          : isRoomiest
-            ? `The most free disk of ${choices.length} nodes.`
+        !anyNodeHasSpace && choices.length > 0
+          ? `No node has ${formatBytes(requiredBytes)} free. The app may run out of space.`
+          : hasMostFreeSpace
+            ? `Has the most free disk space of the ${choices.length} nodes.`
             : 'The data stays on this node.'
       }
       data={choices.map((each) => ({
@@ -55,8 +55,8 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
         label:
           each.free === null
             ? each.hostname
-            : `${each.hostname}, ${formatBytes(each.free)} free${isFull(each) ? ': too little' : ''}`,
-        disabled: hasRoom && isFull(each),
+            : `${each.hostname}, ${formatBytes(each.free)} free${isFull(each) ? ' (not enough)' : ''}`,
+        disabled: anyNodeHasSpace && isFull(each),
       }))}
       value={value}
       onChange={(hostname) => onChange(hostname ?? '')}

@@ -1,20 +1,20 @@
-// The answers that a template is offered with: a free name, free ports, the node with the most room, new passwords. Pure but for
-// those passwords.
-import { usualDomain } from '../../../../shared/apps/newAppDefaults.ts'
+// Validation and defaults for the template form: an unused name, free ports, the node with the most free disk
+// space, and random passwords.
+import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { domainName } from '../../../../shared/model/proxy.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { stackName } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 
-/** Names a template among those of all catalogues. */
+/** Unique across all catalogs. */
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>
   catalogue === '' ? id : `${catalogue}#${id}`
 
-export interface Ground {
+export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
   readonly services: ReadonlyArray<Pick<Service, 'ports' | 'stack' | 'image' | 'labels'>>
-  /** Bytes by the id of the node; those that were not measured are left out. */
+  /** Free bytes by node ID. Omits nodes without metrics. */
   readonly freeDisk: ReadonlyMap<string, number>
 }
 
@@ -22,16 +22,16 @@ export interface TemplateForm {
   readonly stack: string
   readonly domain: string
   readonly node: string
-  /** Whether it is reached by a port, too; without a domain it always is. */
+  /** Whether to publish a port in addition to the domain. Without a domain, a port is always published. */
   readonly isPublished: boolean
   readonly port: number | string
   readonly values: Readonly<Record<string, string>>
 }
 
-/** The nodes that can keep its data, the one with the most free disk first. */
-export const nodesFor = (
+/** Sorted by free disk space, largest first. */
+export const findDataNodes = (
   place: TemplateEntry['place'],
-  { nodes, freeDisk }: Pick<Ground, 'nodes' | 'freeDisk'>,
+  { nodes, freeDisk }: Pick<TemplateTarget, 'nodes' | 'freeDisk'>,
 ): readonly SwarmNode[] =>
   place === null
     ? []
@@ -40,11 +40,11 @@ export const nodesFor = (
         .filter(({ role }) => place === 'any' || role === 'manager')
         .toSorted((a, b) => (freeDisk.get(b.id) ?? 0) - (freeDisk.get(a.id) ?? 0))
 
-const portsOf = (services: Ground['services']): Set<number | null> =>
+const portsOf = (services: TemplateTarget['services']): Set<number | null> =>
   new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
 
-export function proposedForm(template: TemplateEntry, ground: Ground): TemplateForm {
-  const { services } = ground
+export function createDefaultForm(template: TemplateEntry, target: TemplateTarget): TemplateForm {
+  const { services } = target
   const taken = portsOf(services)
   const free = (from: number): number => {
     let port = from
@@ -62,8 +62,8 @@ export function proposedForm(template: TemplateEntry, ground: Ground): TemplateF
   for (let next = 2; stacks.has(stack); next += 1) stack = `${base}-${next}`
   return {
     stack,
-    domain: template.site === null ? '' : usualDomain(stack, services),
-    node: nodesFor(template.place, ground)[0]?.hostname ?? '',
+    domain: template.site === null ? '' : defaultDomain(stack, services),
+    node: findDataNodes(template.place, target)[0]?.hostname ?? '',
     isPublished: false,
     port: template.site === null ? '' : free(template.site.port),
     values: Object.fromEntries(
@@ -75,24 +75,24 @@ export function proposedForm(template: TemplateEntry, ground: Ground): TemplateF
   }
 }
 
-/** Why a template cannot be filled in yet, by field. */
-export function formErrors(
+/** Returns error messages by field. */
+export function validateTemplateForm(
   template: TemplateEntry,
   form: TemplateForm,
-  { services }: Pick<Ground, 'services'>,
+  { services }: Pick<TemplateTarget, 'services'>,
 ): Readonly<Record<string, string>> {
   const errors: Record<string, string> = {}
   const taken = portsOf(services)
   const name = stackName.safeParse(form.stack)
   if (!name.success) errors['stack'] = name.error.issues[0]?.message ?? 'Enter a name.'
   else if (services.some(({ stack }) => stack === name.data))
-    errors['stack'] = `There is a stack ${name.data} already.`
+    errors['stack'] = `A stack named ${name.data} already exists.`
   const domain = domainName.safeParse(form.domain)
   if (!domain.success) errors['domain'] = domain.error.issues[0]?.message ?? 'Enter a domain.'
   if (template.place !== null && form.node === '') errors['node'] = 'Choose a node.'
-  // Each port that is right is taken for the fields after it.
-  const portProblem = (given: number | string): string | null => {
-    const port = Number(given)
+  // Reserves each valid port, so that later fields cannot reuse it.
+  const portProblem = (input: number | string): string | null => {
+    const port = Number(input)
     if (!(port >= 1 && port <= 65_535)) return 'Enter a port from 1 to 65535.'
     let free = port
     while (taken.has(free)) free += 1
@@ -113,15 +113,15 @@ export function formErrors(
 export const isReachedByPort = ({ site }: TemplateEntry, { domain, isPublished }: TemplateForm): boolean =>
   site !== null && (domain === '' || isPublished)
 
-const letters = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
+const passwordAlphabet = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
-/** 20 characters of an alphabet without look-alikes: some 116 bits. */
+/** 20 characters without look-alikes, or about 116 bits. */
 export function randomPassword(): string {
   const found: string[] = []
   while (found.length < 20) {
     const [byte = 0] = crypto.getRandomValues(new Uint8Array(1))
-    // Bytes past the last whole round would favour the first letters.
-    if (byte < letters.length * 4) found.push(letters[byte % letters.length] ?? '')
+    // Reject high bytes to avoid modulo bias.
+    if (byte < passwordAlphabet.length * 4) found.push(passwordAlphabet[byte % passwordAlphabet.length] ?? '')
   }
   return found.join('')
 }

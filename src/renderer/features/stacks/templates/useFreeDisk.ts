@@ -1,10 +1,9 @@
-// What is free on the disks of the nodes.
 import { useMemo } from 'react'
-import { useFigures } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/metrics.ts'
 
-/** Bytes by the id of each node that was measured. */
+/** Free bytes by node ID. Omits nodes without metrics. */
 export function useFreeDisk(): ReadonlyMap<string, number> {
-  const { nodes } = useFigures()
+  const { nodes } = useMetrics()
   return useMemo(
     () =>
       new Map(

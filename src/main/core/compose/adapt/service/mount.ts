@@ -1,42 +1,42 @@
-// One mount of a service as people write it, in the short form or the long one.
+// Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
-import { filledPath, type Scene } from '../scene.ts'
+import { expandPath, type RuleContext } from '../ruleContext.ts'
 import { textIn, textOf } from '../yamlNodes.ts'
 
 export interface Mount {
   readonly source: string
   readonly target: string
-  /** `ro`, `z`, …; of the short form. */
+  /** Short syntax options, such as `ro` and `z`. */
   readonly options: readonly string[]
   readonly readOnly: boolean
 }
 
-/** The same with the variables of its source filled in: by this is judged what it binds. */
-export function meantMount(scene: Scene, item: unknown): Mount | null {
-  const mount = mountOf(item)
-  return mount === null ? null : { ...mount, source: filledPath(scene, mount.source) }
+/** Like `parseMount`, but interpolates variables in the source. */
+export function resolveMount(context: RuleContext, item: unknown): Mount | null {
+  const mount = parseMount(item)
+  return mount === null ? null : { ...mount, source: expandPath(context, mount.source) }
 }
 
-/** Null for what binds no path of the machine. */
-export function mountOf(item: unknown): Mount | null {
+/** Returns null if the mount has no source, or uses the long syntax and is not a bind mount. */
+export function parseMount(item: unknown): Mount | null {
   if (isMap(item)) {
     const source = textIn(item, 'source') ?? textIn(item, 'src')
     if (textIn(item, 'type') !== 'bind' || source === null) return null
     const target = textIn(item, 'target') ?? ''
     return { source, target, options: [], readOnly: textIn(item, 'read_only') === 'true' }
   }
-  const [source = '', target, options = ''] = mountParts(textOf(item) ?? '')
+  const [source = '', target, options = ''] = splitMount(textOf(item) ?? '')
   if (target === undefined) return null
-  const words = options === '' ? [] : options.split(',')
-  return { source, target, options: words, readOnly: words.includes('ro') }
+  const flags = options === '' ? [] : options.split(',')
+  return { source, target, options: flags, readOnly: flags.includes('ro') }
 }
 
-/** A colon inside of `${A:-b}` divides nothing. */
-export const mountParts = (text: string): readonly string[] => text.split(/:(?![^{]*\})/)
+/** Splits on colons, except inside `${A:-b}`. */
+export const splitMount = (text: string): readonly string[] => text.split(/:(?![^{]*\})/)
 
-/** Where a mount of a service stands in its containers. */
+/** The path in the container, without a trailing slash. */
 export function targetOf(item: unknown): string {
-  const [source = '', target] = mountParts(textOf(item) ?? '')
+  const [source = '', target] = splitMount(textOf(item) ?? '')
   const path = isMap(item) ? (textIn(item, 'target') ?? '') : (target ?? source)
   return path.replace(/(.)\/+$/, '$1')
 }

@@ -1,7 +1,7 @@
-// What else a service says: environment, modes of files, log, platform.
+// Adapts the remaining service settings: environment, file modes, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
-import { textAt } from '../namedFiles.ts'
-import { filledIn, type Scene } from '../scene.ts'
+import { readReferencedFile } from '../referencedFiles.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,
@@ -12,79 +12,79 @@ import {
   textOf,
   textsOf,
   valueOf,
-  within,
+  ensureMap,
   mapIn,
   mapping,
   seqIn,
-  word,
+  plainScalar,
 } from '../yamlNodes.ts'
-import { build } from './build.ts'
-import { envFile } from './envFile.ts'
+import { adaptBuild } from './build.ts'
+import { adaptEnvFile } from './envFile.ts'
 import { addConstraint } from './placement.ts'
 
-export function adaptSettings(scene: Scene): void {
-  build(scene)
-  envFile(scene)
-  asTexts(scene, 'environment')
-  asTexts(scene, 'labels')
-  modes(scene)
-  adaptLabels(scene)
-  oldLogging(scene)
-  platform(scene)
+export function adaptSettings(context: RuleContext): void {
+  adaptBuild(context)
+  adaptEnvFile(context)
+  quoteBooleans(context, 'environment')
+  quoteBooleans(context, 'labels')
+  adaptFileModes(context)
+  adaptLabels(context)
+  adaptLegacyLogging(context)
+  adaptPlatform(context)
 }
 
-/** `DEBUG: true` is no text, and a stack file wants one. */
-function asTexts(scene: Scene, key: 'environment' | 'labels'): void {
-  const values = mapIn(scene.node, key)
+/** YAML parses `DEBUG: true` as a boolean, but stack files require a string. */
+function quoteBooleans(context: RuleContext, key: 'environment' | 'labels'): void {
+  const values = mapIn(context.node, key)
   if (values === null) return
-  const odd = values.items.filter(
+  const booleans = values.items.filter(
     ({ value }) =>
       isScalar(value) && value.type === 'PLAIN' && /^(true|false|yes|no|on|off)$/i.test(textOf(value) ?? ''),
   )
-  if (odd.length === 0) return
-  scene.tell({
+  if (booleans.length === 0) return
+  context.propose({
     key,
-    as: `${key}.booleans`,
+    idSuffix: `${key}.booleans`,
     effect: 'changed',
-    title: `${key} holds ${[...new Set(odd.map(({ value }) => textOf(value) ?? ''))].join(', ')} as text`,
-    reason: 'A stack file takes only texts and numbers there.',
+    title: `Booleans in ${key} are quoted: ${[...new Set(booleans.map(({ value }) => textOf(value) ?? ''))].join(', ')}`,
+    reason: 'Stack files accept only strings and numbers here.',
     switchable: false,
   })
-  for (const pair of odd) pair.value = quoted(textOf(pair.value) ?? '')
+  for (const pair of booleans) pair.value = quoted(textOf(pair.value) ?? '')
 }
 
-/** `mode: "0440"`: a stack file wants it without quotes. */
-function modes(scene: Scene): void {
+/** Stack files reject a quoted mode such as `mode: "0440"`. */
+function adaptFileModes(context: RuleContext): void {
   for (const key of ['secrets', 'configs']) {
-    for (const item of seqIn(scene.node, key)?.items ?? []) {
+    for (const item of seqIn(context.node, key)?.items ?? []) {
       const mode = isMap(item) ? valueOf(item, 'mode') : null
       if (!isMap(item) || !isScalar(mode) || mode.type === 'PLAIN') continue
       const text = textOf(mode) ?? ''
       if (!/^0?[0-7]+$/.test(text)) continue
-      scene.tell({
+      context.propose({
         key,
-        as: `${key}.${textIn(item, 'source') ?? ''}.mode`,
+        idSuffix: `${key}.${textIn(item, 'source') ?? ''}.mode`,
         effect: 'changed',
         title: `The mode ${text} is written as a number`,
-        reason: 'A stack file takes it only without quotes.',
+        reason: 'Stack files require an unquoted number here.',
         switchable: false,
         at: mode,
       })
-      setKey(item, 'mode', word(text.startsWith('0') ? text : `0${text}`))
+      setKey(item, 'mode', plainScalar(text.startsWith('0') ? text : `0${text}`))
     }
   }
 }
 
-function oldLogging(scene: Scene): void {
-  const { node } = scene
+function adaptLegacyLogging(context: RuleContext): void {
+  const { node } = context
   if (!hasKey(node, 'log_driver') && !hasKey(node, 'log_opt')) return
   const driver = textIn(node, 'log_driver')
   const options = mapIn(node, 'log_opt')
-  scene.tell({
+  context.propose({
     key: driver === null ? 'log_opt' : 'log_driver',
     effect: 'changed',
     title: 'log_driver and log_opt become logging',
-    reason: 'They were of the first version of Compose files.',
+    reason: 'These keys are from version 1 of the Compose file format.',
     switchable: false,
   })
   dropKey(node, 'log_driver')
@@ -94,64 +94,62 @@ function oldLogging(scene: Scene): void {
     node,
     'logging',
     mapping({
-      ...(driver === null ? {} : { driver: word(driver) }),
+      ...(driver === null ? {} : { driver: plainScalar(driver) }),
       ...(options === null ? {} : { options }),
     }),
   )
 }
 
-function platform(scene: Scene): void {
-  const { node } = scene
+function adaptPlatform(context: RuleContext): void {
+  const { node } = context
   if (!hasKey(node, 'platform')) return
-  const given = textIn(node, 'platform') ?? ''
-  const [os = '', arch] = given.split('/', 2)
-  const machine =
+  const value = textIn(node, 'platform') ?? ''
+  const [os = '', arch] = value.split('/', 2)
+  const nodeArch =
     arch === undefined ? undefined : ({ amd64: 'x86_64', arm64: 'aarch64', '386': 'i686' }[arch] ?? arch)
-  const isKnown = /^[a-z0-9_]+$/.test(os) && (machine === undefined || /^[a-z0-9_]+$/.test(machine))
+  const isKnown = /^[a-z0-9_]+$/.test(os) && (nodeArch === undefined || /^[a-z0-9_]+$/.test(nodeArch))
   const constraints = isKnown
-    ? [`node.platform.os == ${os}`, ...(machine === undefined ? [] : [`node.platform.arch == ${machine}`])]
+    ? [`node.platform.os == ${os}`, ...(nodeArch === undefined ? [] : [`node.platform.arch == ${nodeArch}`])]
     : []
-  scene.tell({
+  context.propose({
     key: 'platform',
     effect: isKnown ? 'changed' : 'dropped',
-    title: isKnown ? `platform ${given} becomes a placement on such nodes` : 'platform is dropped',
-    reason: 'Swarm chooses the node, and with it the platform.',
+    title: isKnown ? `platform ${value} becomes a placement constraint` : 'platform is dropped',
+    reason: 'In Swarm, the platform depends on the node that runs the task.',
     switchable: false,
   })
   dropKey(node, 'platform')
   for (const constraint of constraints) addConstraint(node, constraint)
 }
 
-// Labels: those of a file, and those that a proxy reads.
-
-function adaptLabels(scene: Scene): void {
-  labelFile(scene)
-  proxyLabels(scene)
-  proxyProvider(scene)
+function adaptLabels(context: RuleContext): void {
+  inlineLabelFile(context)
+  moveProxyLabels(context)
+  adaptTraefikProvider(context)
 }
 
-function labelFile(scene: Scene): void {
-  const { node, stack } = scene
+function inlineLabelFile(context: RuleContext): void {
+  const { node, stack } = context
   if (!hasKey(node, 'label_file')) return
-  const paths = textsOf(valueOf(node, 'label_file')).map((path) => filledIn(scene, path))
-  scene.tell({
+  const paths = textsOf(valueOf(node, 'label_file')).map((path) => expandVariables(context, path))
+  context.propose({
     key: 'label_file',
     effect: 'changed',
     title: 'label_file becomes labels',
-    reason: 'A stack file has no place for it.',
+    reason: 'Stack files do not support this key.',
     switchable: false,
   })
   dropKey(node, 'label_file')
   const found = paths.flatMap((path) => {
-    const text = textAt(scene, path)
+    const text = readReferencedFile(context, path)
     if (text === null) {
       stack.problems.push({
         severity: 'warning',
         code: 'adapt.labelFileMissing',
-        message: `The file ${path} with labels of ${scene.service ?? ''} is not there; they are left out.`,
-        hint: 'Add it beside the Compose file and adapt again.',
-        path: scene.path,
-        place: scene.file.place(node),
+        message: `The label file ${path} for ${context.service ?? ''} was not found, so its labels are omitted.`,
+        hint: 'Add it to the stack’s files and adapt again.',
+        path: context.path,
+        place: context.file.place(node),
       })
       return []
     }
@@ -161,7 +159,7 @@ function labelFile(scene: Scene): void {
   const labels = valueOf(node, 'labels')
   if (isSeq(labels)) labels.items.push(...found.map((line) => quoted(line)))
   else {
-    const into = within(node, 'labels')
+    const into = ensureMap(node, 'labels')
     for (const line of found) {
       const [key = '', value = ''] = line.split(/=(.*)/s)
       if (!hasKey(into, key.trim())) setKey(into, key.trim(), quoted(value))
@@ -169,44 +167,45 @@ function labelFile(scene: Scene): void {
   }
 }
 
-/** In a swarm Traefik and its like read the labels of services, not of containers. */
-function proxyLabels(scene: Scene): void {
-  const { node } = scene
+/** In Swarm, Traefik and similar tools read service labels instead of container labels. */
+function moveProxyLabels(context: RuleContext): void {
+  const { node } = context
   const labels = valueOf(node, 'labels')
   if (!isSeq(labels) && !isMap(labels)) return
-  if (![...labels.items].some(isProxys)) return
-  const { on } = scene.tell({
+  if (![...labels.items].some(isProxyLabel)) return
+  const { on } = context.propose({
     key: 'labels',
     effect: 'changed',
     title: 'Labels for the proxy become deploy.labels',
-    reason: 'In a swarm it reads the labels of services, not those of containers.',
-    hint: 'Switch the proxy to its Swarm provider, and tell it the port inside (traefik.http.services.NAME.loadbalancer.server.port).',
+    reason: 'In Swarm, the proxy reads service labels instead of container labels.',
+    hint: 'Switch the proxy to its Swarm provider, and set the container port (traefik.http.services.NAME.loadbalancer.server.port).',
   })
   if (!on) return
-  const deploy = within(node, 'deploy')
-  const known = valueOf(deploy, 'labels')
+  const deploy = ensureMap(node, 'deploy')
+  const existing = valueOf(deploy, 'labels')
   if (isSeq(labels)) {
-    const into = isSeq(known) ? known : list(isMap(known) ? known.items.map(lineOf) : [])
-    into.items.push(...labels.items.filter(isProxys))
+    const into = isSeq(existing) ? existing : list(isMap(existing) ? existing.items.map(lineOf) : [])
+    into.items.push(...labels.items.filter(isProxyLabel))
     setKey(deploy, 'labels', into)
-    labels.items = labels.items.filter((item) => !isProxys(item))
+    labels.items = labels.items.filter((item) => !isProxyLabel(item))
   } else {
-    const moved = labels.items.filter(isProxys)
-    if (isSeq(known)) known.items.push(...moved.map(lineOf))
-    else within(deploy, 'labels').items.push(...moved)
-    labels.items = labels.items.filter((pair) => !isProxys(pair))
+    const moved = labels.items.filter(isProxyLabel)
+    if (isSeq(existing)) existing.items.push(...moved.map(lineOf))
+    else ensureMap(deploy, 'labels').items.push(...moved)
+    labels.items = labels.items.filter((pair) => !isProxyLabel(pair))
   }
   if (labels.items.length === 0) dropKey(node, 'labels')
 }
 
-/** Traefik 3 has a provider of its own for a swarm, Traefik 2 an option of the Docker one. */
-function proxyProvider(scene: Scene): void {
-  const { node } = scene
+/** Traefik 3 has a separate Swarm provider. Traefik 2 uses an option of the Docker provider. */
+function adaptTraefikProvider(context: RuleContext): void {
+  const { node } = context
   const [, tag = '3'] =
-    /(?:^|\/)traefik(?::v?(\d+))?(?:[.@-]|$)/.exec(filledIn(scene, textIn(node, 'image') ?? '')) ?? []
+    /(?:^|\/)traefik(?::v?(\d+))?(?:[.@-]|$)/.exec(expandVariables(context, textIn(node, 'image') ?? '')) ??
+    []
   const command = valueOf(node, 'command')
   const environment = valueOf(node, 'environment')
-  const words = [
+  const scalars = [
     ...(isSeq(command) ? command.items : [command]),
     ...(isMap(environment)
       ? environment.items.map(({ key }) => key)
@@ -214,36 +213,40 @@ function proxyProvider(scene: Scene): void {
         ? environment.items
         : []),
   ].filter((each) => isScalar(each))
-  const said = words.map((each) => textOf(each) ?? '')
-  const ofDocker = /(--providers\.|^TRAEFIK_PROVIDERS_)docker(?=[._=\s]|$)/gi
-  if (!said.some((text) => text.search(ofDocker) !== -1) || said.some((text) => /swarm/i.test(text))) return
-  const isOld = Number(tag) < 3
-  const { on } = scene.tell({
+  const texts = scalars.map((each) => textOf(each) ?? '')
+  const dockerProviderPattern = /(--providers\.|^TRAEFIK_PROVIDERS_)docker(?=[._=\s]|$)/gi
+  if (
+    !texts.some((text) => text.search(dockerProviderPattern) !== -1) ||
+    texts.some((text) => /swarm/i.test(text))
+  )
+    return
+  const isBeforeV3 = Number(tag) < 3
+  const { on } = context.propose({
     key: 'command',
-    as: 'command.provider',
+    idSuffix: 'command.provider',
     effect: 'changed',
-    title: isOld
+    title: isBeforeV3
       ? 'The proxy gets --providers.docker.swarmMode=true'
-      : 'The proxy reads the swarm: its provider docker becomes swarm',
-    reason: 'With the provider for one machine it finds no service of the swarm.',
+      : 'The proxy’s provider changes from docker to swarm',
+    reason: 'The single-host Docker provider cannot discover Swarm services.',
     at: isScalar(command) || isSeq(command) ? command : undefined,
   })
   if (!on) return
-  if (isOld) {
+  if (isBeforeV3) {
     if (isSeq(command)) command.items.push(quoted('--providers.docker.swarmMode=true'))
     else if (isScalar(command)) command.value = `${textOf(command) ?? ''} --providers.docker.swarmMode=true`
     else setKey(node, 'command', list([quoted('--providers.docker.swarmMode=true')]))
     return
   }
-  for (const each of words) {
-    each.value = (textOf(each) ?? '').replace(ofDocker, (_, begin: string) =>
-      begin.startsWith('-') ? `${begin}swarm` : `${begin}SWARM`,
+  for (const each of scalars) {
+    each.value = (textOf(each) ?? '').replace(dockerProviderPattern, (_, prefix: string) =>
+      prefix.startsWith('-') ? `${prefix}swarm` : `${prefix}SWARM`,
     )
   }
 }
 
-/** @param label of a mapping or of a list */
-function isProxys(label: unknown): boolean {
+/** @param label a mapping entry or a list item */
+function isProxyLabel(label: unknown): boolean {
   const name = isPair(label) ? textOf(label.key) : textOf(label)?.split('=', 1)[0]
   return /^(traefik|caddy|com\.dnsdock|shepherd|swarmpit|prometheus)([._]|$)/.test(name ?? '')
 }

@@ -1,36 +1,36 @@
-// The rules on a machine that drop packets, each with how many it has dropped. Read before and after a test, the one that drops the
-// test's packets is the one whose count has grown: nothing of how a packet filter works is played here.
+// Reads a node's drop rules with their packet counters. Comparing the counters before and after a test shows
+// which rule dropped its packets, so the firewall's logic does not have to be simulated.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 
-/** Where a port is opened, and by which tool. */
-export type Place =
+/** The tool that manages a rule, and the chain or zone that contains it. */
+export type RuleLocation =
   | { readonly tool: 'ufw' }
-  /** `denies`: rules of its own, which win over one that accepts unless that one comes first. */
-  | { readonly tool: 'firewalld'; readonly zone: string; readonly denies: boolean }
+  /** Deny rules take precedence over an accept rule, unless the accept rule has a higher priority. */
+  | { readonly tool: 'firewalld'; readonly zone: string; readonly hasDenyRules: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
   | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
 export type IptablesTool = (typeof iptablesTools)[number]
 const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
 
 export interface DropRule {
-  /** As the packet filter prints it, without its counts. */
+  /** In the firewall's own syntax, without counters. */
   readonly rule: string
-  readonly place: Place
-  /** Null where it does not count. */
+  readonly place: RuleLocation
+  /** Null if the rule has no counter. */
   readonly packets: number | null
 }
 
-export interface Rules {
+export interface FirewallRules {
   readonly os: MachineFacts['os']
-  /** Of the network that the machine's address is in, as the 24 of 10.0.0.5/24; null where it is not known. */
-  readonly bits: number | null
-  /** The tool that keeps the rules, where one is in use. */
-  readonly keeper: Extract<Place, { tool: 'ufw' | 'firewalld' }> | null
+  /** The 24 in the node's address 10.0.0.5/24. Null if unknown. */
+  readonly prefixLength: number | null
+  /** The tool that manages the rules, if one is active. */
+  readonly frontend: Extract<RuleLocation, { tool: 'ufw' | 'firewalld' }> | null
   readonly drops: readonly DropRule[]
 }
 
-/** Only reads. Each tool's answer follows a line that names it. */
+/** Read-only. Each tool's output follows a header line with its name. */
 const script = (address: string): string => String.raw`
 LC_ALL=C; export LC_ALL
 exec 2>/dev/null
@@ -53,8 +53,12 @@ part nft; if has nft; then nft -a list ruleset; fi
 part end
 `
 
-/** Null where the login cannot become root there, or the machine does not answer. @throws only the signal's reason */
-export async function readRules(host: Host, address: string, signal: AbortSignal): Promise<Rules | null> {
+/** Returns null without root access or if the node does not respond. @throws only the signal's reason */
+export async function readRules(
+  host: Host,
+  address: string,
+  signal: AbortSignal,
+): Promise<FirewallRules | null> {
   try {
     const shell = await host.shell(signal)
     const { stdout } = await shell.run(script(address), { signal, asRoot: true })
@@ -65,36 +69,38 @@ export async function readRules(host: Host, address: string, signal: AbortSignal
   }
 }
 
-/** @param said what the script printed; null where it was cut off */
-export function parseRules(said: string): Rules | null {
-  const parts = new Map(
-    said.split(/^=== /m).map((part) => {
+/** Returns null if the script's output is incomplete. */
+export function parseRules(output: string): FirewallRules | null {
+  const sections = new Map(
+    output.split(/^=== /m).map((part) => {
       const end = part.indexOf('\n')
       return [part.slice(0, end).trim(), part.slice(end + 1).trim()] as const
     }),
   )
-  if (!parts.has('end')) return null
-  const of = (name: string): string => parts.get(name) ?? ''
-  const [id = '', version = '', name = '', like = ''] = of('os').split('|')
-  const [, bits] = / inet6? \S+\/(\d+)/.exec(of('own')) ?? []
-  const [zone = '', ...rich] = of('firewalld').split('\n')
-  const known = new Set(iptablesTools.flatMap((tool) => (of(tool) === '' ? [] : [tool.slice(0, -6)])))
+  if (!sections.has('end')) return null
+  const getSection = (name: string): string => sections.get(name) ?? ''
+  const [id = '', version = '', name = '', like = ''] = getSection('os').split('|')
+  const [, bits] = / inet6? \S+\/(\d+)/.exec(getSection('own')) ?? []
+  const [zone = '', ...rich] = getSection('firewalld').split('\n')
+  const coveredFamilies = new Set(
+    iptablesTools.flatMap((tool) => (getSection(tool) === '' ? [] : [tool.slice(0, -6)])),
+  )
   return {
     os: { id, version, name, like: like.split(' ').filter((each) => each !== '') },
-    bits: bits === undefined ? null : Number(bits),
-    keeper: of('ufw').startsWith('Status: active')
+    prefixLength: bits === undefined ? null : Number(bits),
+    frontend: getSection('ufw').startsWith('Status: active')
       ? { tool: 'ufw' }
       : zone === ''
         ? null
-        : { tool: 'firewalld', zone, denies: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
+        : { tool: 'firewalld', zone, hasDenyRules: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
     drops: [
-      ...iptablesTools.flatMap((tool) => iptablesDrops(of(tool), tool)),
-      // iptables has told of its own tables already.
-      ...nftDrops(of('nft')).filter(
+      ...iptablesTools.flatMap((tool) => parseIptablesDrops(getSection(tool), tool)),
+      // Skip the tables that iptables has already listed.
+      ...parseNftDrops(getSection('nft')).filter(
         ({ place }) =>
           !(
             place.tool === 'nft' &&
-            known.has(place.family) &&
+            coveredFamilies.has(place.family) &&
             /^(filter|nat|mangle|raw|security)$/.test(place.table)
           ),
       ),
@@ -102,7 +108,7 @@ export function parseRules(said: string): Rules | null {
   }
 }
 
-function iptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
+function parseIptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
   let table = ''
   return saved.split('\n').flatMap((line): DropRule[] => {
     if (line.startsWith('*')) table = line.slice(1)
@@ -115,14 +121,14 @@ function iptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
   })
 }
 
-function nftDrops(ruleset: string): DropRule[] {
+function parseNftDrops(ruleset: string): DropRule[] {
   let [family, table, chain] = ['', '', '']
   return ruleset.split('\n').flatMap((raw): DropRule[] => {
     const line = raw.replace(/ # handle \d+$/, '').trim()
-    const [, ofFamily, ofTable] = /^table (\S+) (\S+) \{/.exec(line) ?? []
-    if (ofFamily !== undefined && ofTable !== undefined) [family, table] = [ofFamily, ofTable]
-    const [, ofChain] = /^chain (\S+) \{/.exec(line) ?? []
-    if (ofChain !== undefined) chain = ofChain
+    const [, nextFamily, nextTable] = /^table (\S+) (\S+) \{/.exec(line) ?? []
+    if (nextFamily !== undefined && nextTable !== undefined) [family, table] = [nextFamily, nextTable]
+    const [, nextChain] = /^chain (\S+) \{/.exec(line) ?? []
+    if (nextChain !== undefined) chain = nextChain
     const isPolicy = /^type .*policy drop;/.test(line)
     if (!isPolicy && !/(^|\s)(drop|reject)(\s|$)/.test(line)) return []
     const [, packets] = /counter packets (\d+) bytes \d+/.exec(line) ?? []

@@ -1,67 +1,74 @@
-// Findings about the clock, against this machine's or, where many agree, against theirs. Pure over the facts.
+// Compares a server's clock with this computer's, or with the time that most servers agree on.
 import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
-import { asRoot, blocking, fine, warning, type Patient } from './finding.ts'
+import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
-/** From here on the order of logs and events suffers. */
-export const clockWarningMs = 1000
-/** So far off, nothing keeps the clock. Swarm dates its certificates back one hour, so an hour behind refuses to join. */
-export const clockBlockingMs = 30_000
+/** A larger skew puts logs and events out of order. */
+export const CLOCK_WARNING_MS = 1000
+/**
+ * A larger skew suggests that the clock is not synchronized. Swarm backdates certificates by one hour, so a
+ * server that is an hour behind cannot join.
+ */
+export const CLOCK_BLOCKING_MS = 30_000
 
-/** What the offset is measured against. */
-export interface Reference {
-  /** That clock minus ours, milliseconds; 0 is ours. */
+export interface ReferenceClock {
+  /** The reference time minus this computer's time. */
   readonly offsetMs: number
-  readonly of: 'here' | 'others'
+  readonly source: 'here' | 'others'
 }
 
-const ours: Reference = { offsetMs: 0, of: 'here' }
+const localClock: ReferenceClock = { offsetMs: 0, source: 'here' }
 
 export function clockFinding(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'clockOffsetMs'>,
-  reference: Reference = ours,
+  reference: ReferenceClock = localClock,
 ): Finding {
   const { clockOffsetMs } = facts
   if (clockOffsetMs === null)
-    return warning('clock', 'The clock could not be read', 'Certificates, logs and events rest on it.')
-  const off = clockOffsetMs - reference.offsetMs
-  const others = reference.of === 'others'
-  if (Math.abs(off) <= clockWarningMs)
-    return fine(
+    return warning(
       'clock',
-      reference.of === 'here'
-        ? `The clock is right, to ${span(off)}`
-        : `The clock agrees with the others’, to ${span(off)}; it is the one here that differs`,
+      'The clock could not be read',
+      'Certificates, logs and events depend on the correct time.',
     )
-  const way = off > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
-  const text = `The clock is ${span(off)} ${way}`
-  const remedies = [setClock(patient, off)]
-  if (Math.abs(off) <= clockBlockingMs)
-    return warning('clock', text, 'Logs and events of several nodes appear in the wrong order.', remedies)
+  const skewMs = clockOffsetMs - reference.offsetMs
+  const others = reference.source === 'others'
+  if (Math.abs(skewMs) <= CLOCK_WARNING_MS)
+    return passed(
+      'clock',
+      reference.source === 'here'
+        ? `The clock is accurate to ${formatSkew(skewMs)}`
+        : `The clock is within ${formatSkew(skewMs)} of the other servers, but this computer’s clock differs`,
+    )
+  const direction =
+    skewMs > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
+  const text = `The clock is ${formatSkew(skewMs)} ${direction}`
+  const remedies = [setClockRemedy(target, skewMs)]
+  if (Math.abs(skewMs) <= CLOCK_BLOCKING_MS)
+    return warning('clock', text, 'Logs and events from different nodes will appear out of order.', remedies)
   return blocking(
     'clock',
     text,
-    'Nothing seems to keep it, so it drifts on: logs and events lose their order, and an hour behind, certificates count as not yet valid.',
+    'The clock does not seem to be synchronized and will keep drifting. Logs and events will be out of order, and certificates are rejected once it is an hour behind.',
     remedies,
   )
 }
 
-/** Relative, so that it is right whenever it runs; half a second is what whole seconds leave. */
-function setClock(patient: Patient, offMs: number): Remedy {
-  const seconds = Math.round(Math.abs(offMs) / 1000)
-  return asRoot(patient, {
+/** Adjusts by a relative amount, so the command stays correct if it runs later. Accurate to half a second. */
+function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
+  const seconds = Math.round(Math.abs(skewMs) / 1000)
+  return rootRemedy(target, {
     id: 'clock.set',
-    label: `Set the clock ${span(seconds * 1000)} ${offMs > 0 ? 'back' : 'forward'}`,
+    label: `Set the clock ${formatSkew(seconds * 1000)} ${skewMs > 0 ? 'back' : 'forward'}`,
     commands: [
-      `date -s "@$(($(date +%s) ${offMs > 0 ? '-' : '+'} ${seconds}))"`,
+      `date -s "@$(($(date +%s) ${skewMs > 0 ? '-' : '+'} ${seconds}))"`,
       'timedatectl set-ntp true || true',
     ],
-    note: 'systemd’s time service keeps it right from then on; on other systems install chrony. Timers there may fire early or late once.',
+    note: 'Also turns on systemd time synchronization. Without systemd, install chrony. Timers on the server may fire early or late once.',
   })
 }
 
-/** `380 ms`, `1.4 s`, `95 s`, `12 min`, `3 h`; without a sign. */
-export function span(ms: number): string {
+/** Formats the absolute value: `380 ms`, `1.4 s`, `95 s`, `12 min`, `3 h`. */
+export function formatSkew(ms: number): string {
   const size = Math.abs(Math.round(ms))
   if (size < 1000) return `${size} ms`
   const seconds = size / 1000

@@ -1,31 +1,47 @@
-// Findings about Docker itself: there, running, new enough, usable by this login, and fit for a swarm.
+// Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { engineIsApart } from '../machine/engineAnswer.ts'
-import { asRoot, blocking, byHand, fine, patientOf, warning, type Seen } from './finding.ts'
-import { dockersOwnPackages, installDocker } from './dockerPackages.ts'
+import { detectIsolatedEngine } from '../machine/engineStatus.ts'
+import {
+  rootRemedy,
+  blocking,
+  manualRemedy,
+  passed,
+  toRemedyTarget,
+  warning,
+  type Inspection,
+} from './finding.ts'
+import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { liveRestoreFinding } from './liveRestore.ts'
 import { dockerService } from './service.ts'
-import { versionBelow } from './version.ts'
+import { isVersionBelow } from './version.ts'
 
-export const versionText = ({ docker: { version, apiVersion } }: Pick<MachineFacts, 'docker'>): string =>
+export const formatDockerVersion = ({
+  docker: { version, apiVersion },
+}: Pick<MachineFacts, 'docker'>): string =>
   `Docker ${version ?? ''}${apiVersion === null ? '' : `, API ${apiVersion}`}`
 
-/** The oldest engine whose API (1.41) this program speaks. */
-const oldest = '20.10'
+/** Swarmdeck needs API 1.41, which this version introduced. */
+const minDockerVersion = '20.10'
 
-export function dockerFindings(seen: Seen): Finding[] {
-  const there = dockerFinding(seen)
-  const { docker } = seen.reading.facts
-  if (!docker.installed || seen.reading.podman) return [there]
-  const version = versionFinding(seen)
-  const known = docker.version === null ? [] : [version]
-  if (!docker.running) return [there, ...known]
-  return [there, ...known, accessFinding(seen), liveRestoreFinding(seen), ...firewallBackendFindings(seen)]
+export function dockerFindings(inspection: Inspection): Finding[] {
+  const installation = dockerFinding(inspection)
+  const { docker } = inspection.reading.facts
+  if (!docker.installed || inspection.reading.podman) return [installation]
+  const version = versionFinding(inspection)
+  const versionFindings = docker.version === null ? [] : [version]
+  if (!docker.running) return [installation, ...versionFindings]
+  return [
+    installation,
+    ...versionFindings,
+    accessFinding(inspection),
+    liveRestoreFinding(inspection),
+    ...firewallBackendFindings(inspection),
+  ]
 }
 
 /** Not blocking: Docker allows nftables in a swarm if `iptables` is off or `swarm-nftables` is on, and its API reports neither. */
-function firewallBackendFindings(seen: Seen): Finding[] {
-  const { engine } = seen
+function firewallBackendFindings(inspection: Inspection): Finding[] {
+  const { engine } = inspection
   if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)
     return []
   return [
@@ -34,7 +50,7 @@ function firewallBackendFindings(seen: Seen): Finding[] {
       'Docker uses the nftables firewall backend',
       'By default, Docker refuses to create or join a swarm with this backend.',
       [
-        byHand(patientOf(seen), {
+        manualRemedy(toRemedyTarget(inspection), {
           id: 'firewallBackend.iptables',
           label: 'Switch Docker to iptables',
           commands: ['grep -r firewall-backend /etc/docker/daemon.json /etc/systemd/system/docker.service.d'],
@@ -45,90 +61,100 @@ function firewallBackendFindings(seen: Seen): Finding[] {
   ]
 }
 
-function dockerFinding(seen: Seen): Finding {
-  const { reading, engine } = seen
+function dockerFinding(inspection: Inspection): Finding {
+  const { reading, engine } = inspection
   const { docker } = reading.facts
-  const patient = patientOf(seen)
+  const target = toRemedyTarget(inspection)
   if (reading.podman)
     return blocking(
       'docker',
-      'Podman stands in for Docker',
-      'Podman knows no Swarm: the machine needs Docker Engine.',
-      docker.running ? [] : [installDocker(patient, reading.facts)],
+      'Podman is installed instead of Docker',
+      'Podman does not support Swarm. The server needs Docker Engine.',
+      docker.running ? [] : [installDockerRemedy(target, reading.facts)],
     )
   if (!docker.installed)
     return blocking(
       'docker',
-      reading.engineLost ? 'The docker command is there, its engine is not' : 'Docker is not installed',
-      'Every node of a swarm runs Docker Engine.',
-      [installDocker(patient, reading.facts)],
+      reading.isDaemonMissing
+        ? 'The Docker CLI is installed, but Docker Engine is not'
+        : 'Docker is not installed',
+      'Every swarm node needs Docker Engine.',
+      [installDockerRemedy(target, reading.facts)],
     )
   if (!docker.running)
-    return blocking('docker', 'Docker is installed, but does not run', 'A node is its engine.', [
-      asRoot(patient, {
-        id: 'docker.start',
-        label: 'Start Docker',
-        commands: [...dockerService(reading.facts, reading.snap).start],
-        note: 'Starts it now and at each start of the machine.',
-      }),
-    ])
-  const apart = engineIsApart(engine)
-  if (apart !== null)
     return blocking(
       'docker',
-      apart === 'rootless' ? 'The engine is a rootless one' : 'The engine is Docker Desktop’s',
-      'Its network is its own: other nodes cannot reach it, and overlay networks do not work.',
+      'Docker is installed but not running',
+      'Docker must be running to join a swarm.',
+      [
+        rootRemedy(target, {
+          id: 'docker.start',
+          label: 'Start Docker',
+          commands: [...dockerService(reading.facts, reading.snap).start],
+          note: 'Starts Docker now and at every boot.',
+        }),
+      ],
+    )
+  const isolation = detectIsolatedEngine(engine)
+  if (isolation !== null)
+    return blocking(
+      'docker',
+      isolation === 'rootless' ? 'Docker is running in rootless mode' : 'The server runs Docker Desktop',
+      'It uses an isolated network, so other nodes cannot reach it and overlay networks do not work.',
     )
   if (engine.kind === 'fails' && docker.permitted && engine.error.code !== 'docker.tooOld')
     return blocking('docker', engine.error.message.replace(/\.$/, ''), engine.error.hint, [], engine.error)
-  return fine('docker', docker.version === null ? 'Docker runs' : `Docker ${docker.version} runs`)
+  return passed(
+    'docker',
+    docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`,
+  )
 }
 
-function versionFinding(seen: Seen): Finding {
-  const { engine, reading } = seen
+function versionFinding(inspection: Inspection): Finding {
+  const { engine, reading } = inspection
   const { version } = reading.facts.docker
-  if (version !== null && versionBelow(version, oldest))
+  if (version !== null && isVersionBelow(version, minDockerVersion))
     return blocking(
       'dockerVersion',
-      `Docker ${version} is older than ${oldest}`,
-      'Swarmdeck works with Engine 20.10 (API 1.41) and newer.',
-      [dockersOwnPackages(patientOf(seen))],
+      `Docker ${version} is older than ${minDockerVersion}`,
+      'Swarmdeck requires Docker Engine 20.10 (API 1.41) or later.',
+      [upgradeDockerRemedy(toRemedyTarget(inspection))],
       engine.kind === 'fails' && engine.error.code === 'docker.tooOld' ? engine.error : null,
     )
   if (engine.kind === 'fails' && engine.error.code === 'docker.tooNew')
     return blocking(
       'dockerVersion',
-      `Docker ${version ?? ''} is newer than this Swarmdeck knows`,
+      `Docker ${version ?? ''} is too new for this version of Swarmdeck`,
       engine.error.hint,
       [],
       engine.error,
     )
-  return fine('dockerVersion', versionText(reading.facts))
+  return passed('dockerVersion', formatDockerVersion(reading.facts))
 }
 
-function accessFinding(seen: Seen): Finding {
-  const { reading, engine } = seen
+function accessFinding(inspection: Inspection): Finding {
+  const { reading, engine } = inspection
   const { facts } = reading
   const { login } = facts
-  if (facts.docker.permitted) return fine('dockerAccess', `${login} may use the engine`)
-  const [joins, leaves] =
+  if (facts.docker.permitted) return passed('dockerAccess', `${login} has access to Docker`)
+  const [addCommand, removeCommand] =
     facts.os.id === 'alpine'
       ? [`addgroup ${login} docker`, `delgroup ${login} docker`]
       : [`usermod -aG docker ${login}`, `gpasswd -d ${login} docker`]
   return blocking(
     'dockerAccess',
-    `${login} may not use the engine`,
+    `${login} does not have access to Docker`,
     reading.snap
-      ? 'Its socket belongs to root, and to the group docker only where that was there when the engine started; a snap makes none.'
-      : 'Its socket belongs to root and the group docker, and this login is neither.',
+      ? 'Only root can use the Docker socket, unless the docker group existed when Docker started. The snap package does not create that group.'
+      : 'Only root and members of the docker group can use the Docker socket.',
     [
-      asRoot(patientOf(seen), {
+      rootRemedy(toRemedyTarget(inspection), {
         id: 'docker.group',
-        label: `Add ${login} to the group docker`,
+        label: `Add ${login} to the docker group`,
         commands: reading.snap
-          ? ['groupadd -f --system docker', joins, 'snap disable docker', 'snap enable docker']
-          : [joins],
-        note: `${reading.snap ? 'The engine restarts, and its containers with it. ' : ''}Whoever is in this group is as good as root there. It holds for new logins only. Take it back: ${leaves}.`,
+          ? ['groupadd -f --system docker', addCommand, 'snap disable docker', 'snap enable docker']
+          : [addCommand],
+        note: `${reading.snap ? 'Docker and its containers restart. ' : ''}Members of this group effectively have root access. It takes effect at the next login. To undo this, run: ${removeCommand}.`,
       }),
     ],
     engine.kind === 'fails' ? engine.error : null,

@@ -1,16 +1,16 @@
-// How Docker gets onto a machine: from its distribution's own packages where they are recent, else by Docker's script. Only
-// Debian's were ever run from here; the others are as the handbooks say.
+// Installs Docker from the distribution's packages if they are recent enough, and otherwise with Docker's
+// install script. Only the Debian commands have been tested. The others follow each distribution's docs.
 import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
-import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
-import { asRoot, byHand, type Patient } from './finding.ts'
+import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
+import { rootRemedy, manualRemedy, type RemedyTarget } from './finding.ts'
 import { dockerService } from './service.ts'
-import { versionBelow } from './version.ts'
+import { isVersionBelow } from './version.ts'
 
 const script = 'curl -fsSL https://get.docker.com | sh'
 
 /**
- * A machine that has just booted for the first time is mostly at updates of its own: apt waits for some of its locks only, so that
- * they are looked for in /proc/locks by the inodes of their files. An installation that was cut off is finished first.
+ * A new server often runs automatic updates on first boot. apt waits for only some of its locks, so this polls
+ * /proc/locks for the inodes of the lock files. It then finishes any interrupted installation.
  */
 const debian = [
   [
@@ -23,11 +23,11 @@ const debian = [
   'export DEBIAN_FRONTEND=noninteractive',
   'dpkg --configure -a',
   'apt-get update',
-  // Where the package counts as installed although its files are gone, they come back.
+  // --reinstall restores missing files if the package is still marked as installed.
   'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall docker.io',
 ]
 
-const packages: Readonly<Record<Family, readonly string[]>> = {
+const packages: Readonly<Record<OsFamily, readonly string[]>> = {
   debian,
   fedora: [script],
   rhel: [script],
@@ -40,37 +40,38 @@ const packages: Readonly<Record<Family, readonly string[]>> = {
   other: [script],
 }
 
-/** The first releases whose own packages are Engine 20.10 or newer. */
-const firstRecent: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
+/** The first releases that package Docker Engine 20.10 or later. */
+const minOsVersions: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
 
-/** The package, its service now and at each start, and the group for a login that is not root. */
-export function installDocker(patient: Patient, facts: MachineFacts): Remedy {
+/** Installs the package, starts and enables the service, and adds a non-root user to the docker group. */
+export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): Remedy {
   const { os, login, root } = facts
-  const family = familyOf(os)
-  const first = firstRecent[os.id]
-  const isOld = first !== undefined && os.version !== '' && versionBelow(os.version, first)
-  const joins = family === 'alpine' ? `addgroup ${login} docker` : `usermod -aG docker ${login}`
+  const family = getOsFamily(os)
+  const first = minOsVersions[os.id]
+  const isOld = first !== undefined && os.version !== '' && isVersionBelow(os.version, first)
+  const addToGroup = family === 'alpine' ? `addgroup ${login} docker` : `usermod -aG docker ${login}`
   const remedy = {
     id: 'docker.install',
     label: 'Install Docker',
     commands: [
       ...(isOld ? [script] : packages[family]),
-      ...(root === 'root' ? [] : [joins]),
+      ...(root === 'root' ? [] : [addToGroup]),
       ...dockerService(facts).start,
     ],
   }
   const name = os.name === '' ? 'this system' : os.name
   if (family === 'other' || isOld)
-    return byHand(patient, { ...remedy, note: `Whether Docker’s script works on ${name} is not known.` })
-  const from = packages[family].includes(script) ? 'Docker’s own repository' : `the packages of ${name}`
-  return asRoot(patient, { ...remedy, note: `From ${from}. Take it back by removing the package.` })
+    return manualRemedy(target, { ...remedy, note: `Docker’s install script may not work on ${name}.` })
+  const from = packages[family].includes(script)
+    ? 'Docker’s official repository'
+    : `the package repository of ${name}`
+  return rootRemedy(target, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
 }
 
-/** For an engine that is too old where its distribution has no newer one. */
-export const dockersOwnPackages = (patient: Patient): Remedy =>
-  byHand(patient, {
+export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
+  manualRemedy(target, {
     id: 'docker.own',
-    label: 'Install a newer Docker',
+    label: 'Upgrade Docker',
     commands: [script],
-    note: 'Bring the system up to date first. Where it has nothing newer, this script installs Docker’s own packages; remove the distribution’s before. Containers stop meanwhile.',
+    note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s packages and run this script to install the official ones. Containers stop during the upgrade.',
   })

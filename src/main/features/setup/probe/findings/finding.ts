@@ -1,21 +1,20 @@
-// How findings and remedies are written down.
+// Builders for findings and their remedies.
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { Finding, Remedy } from '../../../../../shared/model/setup.ts'
-import type { EngineAnswer } from '../machine/engineAnswer.ts'
-import type { Reading } from '../machine/reading.ts'
+import type { EngineStatus } from '../machine/engineStatus.ts'
+import type { MachineReading } from '../machine/machineReading.ts'
 
-/** Everything a machine's findings are made from. */
-export interface Seen {
+export interface Inspection {
   readonly machineId: string
-  /** `root@10.20.0.12` */
+  /** For example, `root@10.20.0.12`. */
   readonly address: string
-  readonly reading: Reading
-  readonly engine: EngineAnswer
+  readonly reading: MachineReading
+  readonly engine: EngineStatus
 }
 
-export type About = Finding['about']
+export type FindingTopic = Finding['about']
 
-export const fine = (about: About, text: string): Finding => ({
+export const passed = (about: FindingTopic, text: string): Finding => ({
   about,
   severity: 'fine',
   text,
@@ -24,16 +23,16 @@ export const fine = (about: About, text: string): Finding => ({
   error: null,
 })
 
-/** @param text one clause · @param reason why it matters, one sentence */
+/** `text` is a clause without a final period. `reason` is a sentence that explains why it matters. */
 export const warning = (
-  about: About,
+  about: FindingTopic,
   text: string,
   reason: string,
   remedies: readonly Remedy[] = [],
 ): Finding => ({ about, severity: 'warning', text, reason, remedies: [...remedies], error: null })
 
 export const blocking = (
-  about: About,
+  about: FindingTopic,
   text: string,
   reason: string,
   remedies: readonly Remedy[] = [],
@@ -47,33 +46,33 @@ export const blocking = (
   error: error?.toData() ?? null,
 })
 
-/** What a remedy needs of the machine it is for. Its commands run there as root. */
-export interface Patient {
+/** The server on which a remedy's commands run. */
+export interface RemedyTarget {
   readonly machineId: string
   readonly root: 'root' | 'sudo' | 'none'
 }
 
-/** A remedy that needs root: without it, its commands are a suggestion to whoever has it. */
-export const asRoot = (
-  patient: Patient,
+/** Without root access, the commands are only shown as a suggestion. */
+export const rootRemedy = (
+  target: RemedyTarget,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note' | 'destructive'>,
 ): Remedy => ({
   ...remedy,
-  machineId: patient.machineId,
-  runnable: patient.root !== 'none',
+  machineId: target.machineId,
+  runnable: target.root !== 'none',
 })
 
-/** A remedy that only a person can judge: its commands are never run from here. */
-export const byHand = (
-  patient: Patient,
+/** A remedy that needs human judgment. Swarmdeck shows its commands but never runs them. */
+export const manualRemedy = (
+  target: RemedyTarget,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note'>,
 ): Remedy => ({
   ...remedy,
-  machineId: patient.machineId,
+  machineId: target.machineId,
   runnable: false,
 })
 
-export const patientOf = (seen: Seen): Patient => ({
-  machineId: seen.machineId,
-  root: seen.reading.facts.root,
+export const toRemedyTarget = (inspection: Inspection): RemedyTarget => ({
+  machineId: inspection.machineId,
+  root: inspection.reading.facts.root,
 })

@@ -1,79 +1,80 @@
-// Whether a machine is in a swarm already, and in which. Pure over the facts, so that it serves one machine and many.
+// Checks whether a server is already in a swarm. Used by the per-server and cross-server checks.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { asRoot, blocking, fine, type Patient } from './finding.ts'
+import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 
-export interface SwarmScene {
-  /** The id of the swarm that machines are added to; null where a new one is made. */
-  readonly joins: string | null
-  /** Node ids of that swarm: a worker may not know its swarm's id, but always its own. */
+export interface SwarmContext {
+  /** Null if the setup creates a new swarm. */
+  readonly targetSwarmId: string | null
+  /** Node IDs of the target swarm. A worker may not know its swarm ID, but always knows its node ID. */
   readonly members?: ReadonlySet<string>
 }
 
-const itSays = ' It says: '
-/** What the engine said of its trouble, out of a finding made before. */
-export const troubleIn = (finding: Finding | undefined): string => finding?.reason.split(itSays)[1] ?? ''
+const dockerErrorPrefix = ' Docker reports: '
+/** Recovers Docker's error message from an earlier finding. */
+export const extractSwarmError = (finding: Finding | undefined): string =>
+  finding?.reason.split(dockerErrorPrefix)[1] ?? ''
 
 export function swarmFinding(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'swarm' | 'docker'>,
-  scene: SwarmScene,
-  trouble = '',
+  context: SwarmContext,
+  swarmError = '',
 ): Finding {
   const { swarm, docker } = facts
-  const { joins, members } = scene
-  const here =
-    (joins !== null && swarm.clusterId === joins) ||
+  const { targetSwarmId, members } = context
+  const isInTargetSwarm =
+    (targetSwarmId !== null && swarm.clusterId === targetSwarmId) ||
     (swarm.nodeId !== null && members?.has(swarm.nodeId) === true)
-  const which = swarm.clusterId === null ? 'a swarm' : `swarm ${swarm.clusterId.slice(0, 12)}`
+  const swarmLabel = swarm.clusterId === null ? 'a swarm' : `swarm ${swarm.clusterId.slice(0, 12)}`
   const role = swarm.manager ? 'manager' : 'worker'
-  const leave = [leaveRemedy(patient, facts, which)]
-  const said = trouble === '' ? '' : `${itSays}${trouble}`
+  const leave = [leaveRemedy(target, facts, swarmLabel)]
+  const errorSuffix = swarmError === '' ? '' : `${dockerErrorPrefix}${swarmError}`
   switch (swarm.state) {
     case 'inactive':
-      return fine('swarm', 'In no swarm')
+      return passed('swarm', 'Not in a swarm')
     case 'active':
-      if (here) return fine('swarm', `A ${role} of this swarm already`)
+      if (isInTargetSwarm) return passed('swarm', `Already a ${role} of this swarm`)
       return blocking(
         'swarm',
-        `Already a ${role} of ${joins === null || swarm.clusterId === null ? which : `another swarm, ${swarm.clusterId.slice(0, 12)}`}`,
-        'A machine is in one swarm at a time.',
+        `Already a ${role} of ${targetSwarmId === null || swarm.clusterId === null ? swarmLabel : `another swarm, ${swarm.clusterId.slice(0, 12)}`}`,
+        'A server can belong to only one swarm.',
         leave,
       )
     case 'locked':
       return blocking(
         'swarm',
-        `A manager of ${here ? 'this swarm' : which}, which is locked`,
-        'Its engine waits for the unlock key since it started: unlock it there, or let it leave.',
+        `A manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}, which is locked`,
+        'Docker has been waiting for the unlock key since it started. Unlock it on the server, or leave that swarm.',
         leave,
       )
     case 'error':
       return blocking(
         'swarm',
-        `In ${which}, and in trouble there`,
-        `Its engine cannot take part in its swarm.${said}`,
+        `In ${swarmLabel}, but in an error state`,
+        `The server cannot participate in its swarm.${errorSuffix}`,
         leave,
       )
     case 'pending':
       return blocking(
         'swarm',
-        `On its way into ${which}`,
-        `Its engine tries to join and has not managed to yet.${said}`,
+        `Still joining ${swarmLabel}`,
+        `Docker is trying to join but has not succeeded yet.${errorSuffix}`,
         leave,
       )
     case 'unknown':
-      if (swarm.nodeId !== null && !here)
+      if (swarm.nodeId !== null && !isInTargetSwarm)
         return blocking(
           'swarm',
-          `Already a ${role} of ${which}, though its engine does not say so`,
-          'A machine is in one swarm at a time.',
+          `Already a ${role} of ${swarmLabel}, according to its node certificate`,
+          'A server can belong to only one swarm.',
           leave,
         )
-      return fine(
+      return passed(
         'swarm',
         docker.running
-          ? 'Not known: the engine does not answer this login'
-          : 'Not known while Docker does not run',
+          ? 'Swarm membership is unknown because Docker is not responding to this user'
+          : 'Swarm membership is unknown because Docker is not running',
       )
     default:
       return assertNever(swarm.state)
@@ -81,17 +82,17 @@ export function swarmFinding(
 }
 
 const leaveRemedy = (
-  patient: Patient,
+  target: RemedyTarget,
   { swarm, docker }: Pick<MachineFacts, 'swarm' | 'docker'>,
-  which: string,
+  swarmLabel: string,
 ) => {
-  const remedy = asRoot(patient, {
+  const remedy = rootRemedy(target, {
     id: 'swarm.leave',
     label: 'Leave that swarm',
     commands: ['docker swarm leave --force'],
-    note: `Its tasks of ${which} end here${swarm.manager ? ', and if it is that swarm’s only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone, only joined anew.`,
+    note: `Tasks from ${swarmLabel} stop on this server${swarm.manager ? '. If it is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
     destructive: true,
   })
-  // The group docker is enough for it.
+  // This needs only Docker access, not root.
   return { ...remedy, runnable: docker.running && (remedy.runnable || docker.permitted) }
 }

@@ -1,0 +1,54 @@
+// Starts and stops measuredApp.ts, and reads its resource usage.
+import { fork, type ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { build } from 'vite'
+import { z } from 'zod'
+import { threads } from '../../electron.vite.config.ts'
+import type { ResourceUsage } from './measuredApp.ts'
+
+const usageSchema = z.object({ cpu: z.number(), memoryBytes: z.number(), heapBytes: z.number() })
+
+const bundleDir = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'swarmdeck-bench')
+let building: Promise<unknown> | undefined
+
+/** Bundles the app like a release. To run TypeScript sources, Node would keep a compiler in every thread. */
+export async function startMeasuredApp(
+  args: readonly string[],
+  execArgv: readonly string[] = [],
+): Promise<{ readonly app: ChildProcess; readonly address: string }> {
+  await (building ??= build({
+    configFile: false,
+    logLevel: 'error',
+    ssr: { noExternal: true },
+    define: { __dirname: 'import.meta.dirname' },
+    build: {
+      ssr: true,
+      minify: true,
+      outDir: bundleDir,
+      emptyOutDir: true,
+      rollupOptions: {
+        external: [/\.node$/],
+        input: { app: join(import.meta.dirname, 'measuredApp.ts'), ...threads },
+      },
+    },
+  }))
+  writeFileSync(join(bundleDir, 'package.json'), '{ "type": "module" }')
+  const app = fork(join(bundleDir, 'app.js'), args, { execArgv: [...execArgv] })
+  const [address]: unknown[] = await once(app, 'message')
+  return { app, address: String(address) }
+}
+
+export async function getResourceUsage(app: ChildProcess): Promise<ResourceUsage> {
+  const response = once(app, 'message')
+  app.send('usage')
+  return usageSchema.parse((await response)[0])
+}
+
+/** Disconnects from a forked process and waits for it to exit. */
+export async function stopProcess(child: ChildProcess): Promise<void> {
+  if (!child.connected) return
+  child.disconnect()
+  await once(child, 'exit')
+}

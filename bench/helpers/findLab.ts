@@ -1,0 +1,20 @@
+// Uses the lab in SWARMDECK_LAB if it is set, and otherwise starts one.
+import { installMissing } from '../../scripts/debianPackages.ts'
+import { startLab, whyNoLab } from '../../scripts/labControl.ts'
+
+export interface BenchLab {
+  readonly folder: string
+  readonly net: string
+  down(): void
+}
+
+/** @param hosts overrides the default number of hosts if a new lab is started */
+export async function findLab(hosts?: number): Promise<BenchLab> {
+  const { SWARMDECK_LAB: folder, SWARMDECK_LAB_NET: range } = process.env
+  if (folder && range) return { folder, net: range, down: () => {} }
+  const installError = await installMissing()
+  const reason = await whyNoLab()
+  if (reason !== null)
+    throw new Error(`Cannot start a lab: ${reason}${installError === null ? '' : ` (${installError})`}.`)
+  return startLab({ name: 'bench', range: 200, ...(hosts === undefined ? {} : { hosts }) })
+}

@@ -1,0 +1,34 @@
+// Runs the browser host apart from the demo engine, so that only the application is measured.
+// Fork it with comma-separated engine sockets (one per connection, in order) and, optionally, the folder of
+// the built renderer. It sends its address to the parent, then replies to each message with its resource usage.
+import '../../src/main/core/platform/smallHeap.ts'
+import { loadAssets } from '../../src/main/server/assets.ts'
+import { startTestHost } from '../../src/testing/server/webHostFixture.ts'
+import { testApp } from '../../src/testing/appFixture.ts'
+
+export interface ResourceUsage {
+  /** CPU time since the process started, in milliseconds. */
+  readonly cpu: number
+  readonly memoryBytes: number
+  /** With `--expose-gc`, this counts only live objects. */
+  readonly heapBytes: number
+}
+
+const [engines = '', pages] = process.argv.slice(2)
+const sockets = engines.split(',')
+let next = 0
+const app = await testApp({
+  worksInBackground: true,
+  startDemo: async () => ({ socketPath: sockets[next++ % sockets.length] ?? '', close: async () => {} }),
+})
+const host = await startTestHost(app.handlers, pages === undefined ? {} : { assets: loadAssets(pages) })
+process.on('message', () => {
+  const { user, system } = process.cpuUsage()
+  globalThis.gc?.()
+  const { rss: memoryBytes, heapUsed: heapBytes } = process.memoryUsage()
+  process.send?.({ cpu: (user + system) / 1000, memoryBytes, heapBytes } satisfies ResourceUsage)
+})
+process.once('disconnect', () => {
+  void Promise.all([host.close(), app.close()]).finally(() => process.exit(0))
+})
+process.send?.(host.address)

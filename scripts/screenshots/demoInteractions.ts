@@ -1,0 +1,101 @@
+// Interactions that prepare a demo page for its screenshot.
+import type { Page } from '@playwright/test'
+import { Operations } from '../../e2e/pages/operations.ts'
+
+export const press = (name: string | RegExp) => (page: Page) =>
+  page.getByRole('main').getByRole('button', { name }).first().click()
+
+/** @param menu the name of the button that opens the menu */
+export const chooseFromMenu = (menu: RegExp, item: RegExp) => async (page: Page) => {
+  await page.getByRole('main').getByRole('button', { name: menu }).click()
+  await page.getByRole('menuitem', { name: item }).click()
+}
+
+/** Selects forced removal, because Swarmdeck cannot reach a demo node to make it leave. */
+export async function removeByForce(page: Page): Promise<void> {
+  await chooseFromMenu(/^More actions on/, /^Remove/)(page)
+  await page.getByRole('dialog').getByRole('checkbox', { name: 'Remove it by force' }).check()
+}
+
+export async function selectThree(page: Page): Promise<void> {
+  for (const name of ['auth_keycloak', 'shop_api', 'shop_web']) {
+    await page
+      .getByRole('row', { name: new RegExp(name) })
+      .getByRole('checkbox')
+      .check()
+  }
+}
+
+export async function searchLog(page: Page): Promise<void> {
+  const search = page.getByLabel('Search in these lines')
+  await search.fill('cart')
+  await search.press('Enter')
+}
+
+export async function fillForm(page: Page): Promise<void> {
+  await page.getByLabel('Name', { exact: true }).fill('shop_banner')
+  await page.getByLabel('Image', { exact: true }).fill('registry.example.com/shop/banner:1.2.0')
+  await page.getByLabel('Replicas', { exact: true }).last().fill('3')
+  await page.getByRole('button', { name: 'Add port' }).click()
+  await page.getByLabel('Container port').first().fill('8080')
+  await page.getByRole('button', { name: 'Add constraint' }).click()
+  await page.getByRole('combobox', { name: 'Constraint 1' }).fill('node.labels.disk==ssd')
+  await page.keyboard.press('Escape')
+  await page.getByLabel('CPU limit').fill('0.5')
+}
+
+/** Changes three settings and waits for the preview. */
+export async function editSettings(page: Page): Promise<void> {
+  await page.getByRole('textbox', { name: 'Image', exact: true }).fill('registry.example.com/shop/web:4.11.3')
+  await page.getByRole('textbox', { name: 'API_URL', exact: true }).fill('http://api:4000')
+  await page.getByRole('textbox', { name: 'Memory limit', exact: true }).fill('1 GiB')
+  await page.getByText(/^3 fields change/).waitFor()
+}
+
+/** Drains the current node and expands the operations list while the drain is running. */
+export async function startDrain(page: Page): Promise<void> {
+  await press('Drain')(page)
+  const dialog = page.getByRole('dialog')
+  await dialog.getByRole('switch', { name: 'Start a second task first' }).press('Space')
+  await page.waitForTimeout(1500)
+  await dialog.getByRole('button', { name: /^Drain / }).click()
+  await dialog.waitFor({ state: 'hidden' })
+  await new Operations(page).expand()
+}
+
+const moveToLine = async (page: Page, lines: number): Promise<void> => {
+  await page.getByRole('main').locator('.cm-content').first().click()
+  await page.keyboard.press('ControlOrMeta+Home')
+  for (let line = 0; line < lines; line += 1) await page.keyboard.press('ArrowDown')
+  await page.keyboard.press('End')
+}
+
+/** Adds an unknown key to the first service in the editor. */
+export async function typeUnknownKey(page: Page): Promise<void> {
+  await moveToLine(page, 3)
+  await page.keyboard.insertText('\n    restarts: always')
+  await page.getByRole('region', { name: 'Problems' }).locator('[data-severity=error]').first().waitFor()
+}
+
+/** Changes the first service's tag, adds a service and opens the plan. */
+export async function planUpdate(page: Page): Promise<void> {
+  // The editor restores its draft after a reload, so an earlier screenshot may have made these edits.
+  const isTyped = (await page.getByRole('main').locator('.cm-line', { hasText: 'banner:' }).count()) > 0
+  if (!isTyped) {
+    await moveToLine(page, 4)
+    await page.keyboard.insertText('-rc1')
+    await moveToLine(page, 2)
+    await page.keyboard.insertText(
+      '\n  banner:\n    image: registry.example.com/shop/banner:1.2.0\n    deploy:\n      replicas: 2',
+    )
+  }
+  await press('Plan')(page)
+  await page.getByRole('status', { name: 'Plan summary' }).waitFor({ timeout: 60_000 })
+}
+
+/** Returns while the deploy is still in progress. */
+export async function deployUpdate(page: Page): Promise<void> {
+  await planUpdate(page)
+  await press('Deploy shop')(page)
+  await page.locator('[data-state][role=status]').waitFor()
+}

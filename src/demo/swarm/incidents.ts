@@ -1,0 +1,56 @@
+// Random events in the simulated swarm: crashes, failed health checks and job runs.
+import type { DemoTask } from '../objects.ts'
+import { isWanted } from './cluster.ts'
+import type { Cluster } from './cluster.ts'
+import { failTask } from './lifecycle.ts'
+import type { Orchestrator } from './orchestrator.ts'
+
+/** The names of the affected services. `crashes` maps each name to its exit code. */
+export interface IncidentConfig {
+  readonly crashes: ReadonlyMap<string, number>
+  readonly unhealthy: readonly string[]
+  readonly repeats: readonly string[]
+}
+
+export function scheduleIncidents(
+  cluster: Cluster,
+  orchestrator: Orchestrator,
+  config: IncidentConfig,
+): void {
+  const { random, clock } = cluster
+  const every = (low: number, high: number, run: () => void): void => {
+    clock.after(random.between(low, high), () => {
+      run()
+      every(low, high, run)
+    })
+  }
+  const crashing = [...config.crashes.keys()]
+  every(45_000, 120_000, () => {
+    const name = random.pick(crashing)
+    if (name === undefined) return
+    const exitCode = config.crashes.get(name) ?? 1
+    const task = runningTask(cluster, name)
+    if (task) failTask(cluster, task, exitCode, `task: non-zero exit (${exitCode})`)
+  })
+  every(70_000, 150_000, () => {
+    const task = runningTask(cluster, random.pick(config.unhealthy) ?? '')
+    if (task) failTask(cluster, task, 137, 'task: non-zero exit (137): dockerexec: unhealthy container')
+  })
+  every(240_000, 300_000, () => {
+    const service = cluster.services.get(cluster.serviceIdByName.get(random.pick(config.repeats) ?? '') ?? '')
+    if (!service?.JobStatus) return
+    service.JobStatus = {
+      JobIteration: { Index: (service.JobStatus.JobIteration.Index ?? 0) + 1 },
+      LastExecution: clock.stamp(),
+    }
+    cluster.touch(service)
+    orchestrator.reconcile(service)
+  })
+}
+
+function runningTask(cluster: Cluster, name: string): DemoTask | undefined {
+  const serviceId = cluster.serviceIdByName.get(name)
+  if (serviceId === undefined) return undefined
+  const running = [...cluster.tasksOf(serviceId)].filter((task) => task.state === 'running' && isWanted(task))
+  return cluster.random.pick(running)
+}

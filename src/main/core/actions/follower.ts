@@ -1,0 +1,71 @@
+// The interface for polling an operation, and the status that each poll returns.
+import type { OperationState } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { PULL_ALLOWANCE_MS } from './deadlines.ts'
+
+export interface FollowStatus {
+  /** `running` while there is more to wait for. */
+  readonly state: OperationState
+  /** Null if there is nothing to count. */
+  readonly progress: { readonly done: number; readonly total: number } | null
+  /** One clause. */
+  readonly detail: string
+  /** New log lines since the last poll. */
+  readonly log: readonly string[]
+  /** The cluster is temporarily unreachable; `detail` gives the reason. */
+  readonly isUnreachable?: boolean
+  /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
+  readonly timeoutMs?: number
+  /** Set when a job has finished. */
+  readonly exitCode?: number
+}
+
+export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
+
+/** Polls one change. `resume` is called if the connection was lost since the last poll. */
+export interface Follower {
+  poll(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<FollowStatus>
+  resume(): void
+}
+
+/** Measures the time without progress. A state that was seen before is not progress, so a flapping service cannot reset it. */
+export class StallTimer {
+  readonly #states = new Set<string>()
+  #progressAt: number | null = null
+  #checkedAt = 0
+  #pullMs = 0
+
+  /** The time spent on image pulls since the last progress. Callers add it to their timeout. */
+  get pullMs(): number {
+    return Math.min(this.#pullMs, PULL_ALLOWANCE_MS)
+  }
+
+  /**
+   * @param state null counts as progress
+   * @param tasks the tasks on reachable nodes
+   * @returns the time since the last progress
+   */
+  check(
+    state: string | null,
+    nowMs: number,
+    tasks: ReadonlyArray<Pick<Task, 'state' | 'phase'>> = [],
+  ): number {
+    if (this.#progressAt === null || state === null || !this.#states.has(state)) {
+      this.#progressAt = nowMs
+      this.#pullMs = 0
+    } else if (tasks.some((task) => task.state === 'preparing' && task.phase === 'starting')) {
+      this.#pullMs += nowMs - this.#checkedAt
+    }
+    if (state !== null) this.#states.add(state)
+    this.#checkedAt = nowMs
+    return nowMs - this.#progressAt
+  }
+
+  /** The time since the last check does not count, because the cluster was unreachable. */
+  skipTo(nowMs: number): void {
+    if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
+    this.#checkedAt = nowMs
+  }
+}

@@ -1,0 +1,199 @@
+// The context passed to an adaptation rule: one service or top-level object in one file.
+import type { YAMLMap } from 'yaml'
+import type { ShareProfile } from '../../../../shared/model/share.ts'
+import type {
+  AdaptChoices,
+  Adaptation,
+  ComposeProblem,
+  StackFile,
+  StackSource,
+} from '../../../../shared/model/stack.ts'
+import { substitute } from '../load/template.ts'
+import type { Lookup } from '../load/variables.ts'
+import type { YamlFile } from './yamlFile.ts'
+import { pairOf } from './yamlNodes.ts'
+
+/** A change that a rule proposes for one key. */
+export interface Proposal {
+  readonly key: string
+  /** Distinguishes proposals for the same key, such as `ports.0`. Defaults to the key. */
+  readonly idSuffix?: string
+  readonly effect: Adaptation['effect']
+  readonly title: string | ((choice: Choice) => string)
+  readonly reason: string | ((choice: Choice) => string)
+  readonly hint?: string | ((choice: Choice) => string)
+  /** Whether the user can disable the change. False if the file would not load without it. */
+  readonly switchable?: boolean
+  readonly on?: boolean
+  readonly ways?: Adaptation['ways']
+  readonly way?: string
+  readonly text?: string
+  /** The option that leaves the file unchanged. */
+  readonly noOpOption?: string
+  /** The options that need text input. Defaults to all. */
+  readonly textFor?: readonly string[]
+  readonly build?: (choice: Choice) => Adaptation['build']
+  readonly at?: unknown
+}
+
+/** The user's choice, or the proposal's default. */
+export interface Choice {
+  readonly on: boolean
+  readonly way: string | null
+  readonly text: string | null
+}
+
+/** State shared by all rules, which add files and problems to it. */
+export interface AdaptContext {
+  readonly source: StackSource
+  readonly stack: string
+  readonly choices: AdaptChoices
+  readonly shares: readonly ShareProfile[]
+  /** Resolves variables for the rules. The files themselves are not interpolated. */
+  readonly lookup: Lookup
+  readonly adaptations: Adaptation[]
+  /** Adaptation IDs used so far. */
+  readonly ids: Set<string>
+  readonly problems: ComposeProblem[]
+  /** The current content by path, including changed and new files. */
+  readonly files: Map<string, StackFile>
+  /** Parses and caches a file. Returns null if it is missing or not a YAML mapping. */
+  readonly yaml: (path: string) => YamlFile | null
+  /** The first document, which receives new top-level networks, configs and volumes. */
+  readonly main: YAMLMap
+  /** The Compose files to merge after adapting. */
+  readonly compose: string[]
+  /** Keyed by path. */
+  readonly included: Map<string, IncludedFile>
+  /** Each service's definitions, one per file. Later definitions take precedence. */
+  readonly services: Map<string, readonly RuleContext[]>
+  /** Services that others depend on with `service_completed_successfully`. */
+  readonly runOnce: Set<string>
+  /** Maps a service to the services that share its network namespace. */
+  readonly networkSharers: Map<string, ReadonlySet<string>>
+  /** Maps a service to its build context, relative to the project root. */
+  readonly buildContexts: Map<string, string>
+  /** How each relative bind source was converted, so that all services that mount it get the same result. */
+  readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
+  /** Candidate node names for placement, best first. Empty if unknown. */
+  readonly nodes: readonly string[]
+  /** The subset of `nodes` that are managers. */
+  readonly managers: readonly string[]
+  /** Volumes that are node-local after adapting. */
+  readonly localVolumes: Set<string>
+  isChanged: boolean
+}
+
+export interface IncludedFile {
+  /** The base folder for the file's relative paths. */
+  readonly folder: string
+  /** Env files that apply to this file only. */
+  readonly envFiles: readonly string[]
+  readonly variables: ReadonlyMap<string, string>
+}
+
+export interface RuleContext {
+  readonly stack: AdaptContext
+  readonly file: YamlFile
+  /** For example `services.web` or `volumes.data`. Empty for the file root. */
+  readonly path: string
+  readonly service: string | null
+  /** Aliases and merge keys are expanded, except for the file root. */
+  readonly node: YAMLMap
+  /** Records the proposal. The rule should apply it if the returned choice is `on`. */
+  propose(proposal: Proposal): Choice
+  /** Marks a change made without a proposal, for example by a rule for another service. */
+  readonly markChanged: () => void
+  readonly isChanged: () => boolean
+}
+
+/** The definitions of this service in all merged files. Later definitions take precedence. */
+export const definitionsOf = ({ stack, service }: RuleContext): readonly RuleContext[] =>
+  stack.services.get(service ?? '') ?? []
+
+/** Rules decide based on the interpolated value, but leave the variables in the file. */
+export const expandVariables = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
+  substitute(text, stack.lookup).text
+
+/** Like `expandVariables`, but resolves PWD to the project folder. */
+export const expandPath = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
+  substitute(text, (name) => (name === 'PWD' ? '.' : stack.lookup(name))).text
+
+export function createRuleContext(
+  stack: AdaptContext,
+  file: YamlFile,
+  at: {
+    readonly path: string
+    readonly service: string | null
+    readonly node: YAMLMap
+    readonly key?: unknown
+  },
+): RuleContext {
+  let isChanged = false
+  const markChanged = (): void => {
+    isChanged = true
+    stack.isChanged = true
+  }
+  return {
+    stack,
+    file,
+    ...at,
+    markChanged,
+    isChanged: () => isChanged,
+    propose: (proposal) => {
+      const key = proposal.idSuffix ?? proposal.key
+      const id = uniqueId(stack, `${at.path === '' ? '' : `${at.path}.`}${key}`, file)
+      const userChoice = stack.choices[id] ?? {}
+      const switchable = proposal.switchable ?? true
+      const ways = proposal.ways ?? []
+      const way = ways.some(({ id }) => id === userChoice.way)
+        ? (userChoice.way ?? null)
+        : (proposal.way ?? ways[0]?.id ?? null)
+      const isNoOp = way !== null && way === proposal.noOpOption
+      const choice: Choice = {
+        on: !isNoOp && (switchable ? (userChoice.on ?? proposal.on ?? true) : true),
+        way,
+        text: userChoice.text ?? proposal.text ?? null,
+      }
+      const resolveText = (template: Proposal['title'] | undefined): string =>
+        typeof template === 'function' ? template(choice) : (template ?? '')
+      stack.ids.add(id)
+      stack.adaptations.push({
+        id,
+        service: at.service,
+        key: proposal.key,
+        effect: proposal.effect,
+        title: resolveText(proposal.title),
+        reason: resolveText(proposal.reason),
+        hint: resolveText(proposal.hint),
+        ...choice,
+        text:
+          proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
+        switchable,
+        ways,
+        ...(proposal.build === undefined ? {} : { build: proposal.build(choice) }),
+        place: findPosition(file, [proposal.at, pairOf(at.node, proposal.key)?.key, at.node, at.key]),
+      })
+      if (choice.on) markChanged()
+      return choice
+    },
+  }
+}
+
+/** Generated nodes have no source position, so this returns the position of the first node that has one. */
+function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
+  for (const node of nodes) {
+    const place = file.place(node)
+    if (place !== null) return place
+  }
+  return null
+}
+
+/** The same key can appear in several files. */
+function uniqueId({ ids }: AdaptContext, id: string, file: YamlFile): string {
+  const isTaken = (each: string): boolean => ids.has(each)
+  if (!isTaken(id)) return id
+  let other = `${id}@${file.path}`
+  for (let count = 2; isTaken(other); count++) other = `${id}@${file.path}:${count}`
+  return other
+}

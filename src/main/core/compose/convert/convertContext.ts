@@ -1,0 +1,68 @@
+// Shared context and helpers for converting a stack file to Docker API requests.
+import type { ComposeFile } from '../composeFile.ts'
+
+/** A JSON body for the Docker API. */
+export type Json = Readonly<Record<string, unknown>>
+
+export type Path = readonly (string | number)[]
+
+/** An error found during conversion. `docker stack deploy` stops at the first, but Swarmdeck reports all. */
+export interface ConvertProblem {
+  /** For example `services.web.networks`. `at` has the separate segments, because names can contain dots. */
+  readonly path: string
+  readonly at: Path
+  readonly message: string
+  readonly hint: string
+}
+
+export interface ConvertContext {
+  readonly file: ComposeFile
+  readonly stack: string
+  readonly apiVersion: string
+  report(at: Path, message: string, hint: string): void
+}
+
+export const namespaceLabel = 'com.docker.stack.namespace'
+export const imageLabel = 'com.docker.stack.image'
+
+export const scopedName = (stack: string, key: string): string => `${stack}_${key}`
+
+/** The object's name in Docker: its explicit `name`, the bare key if external, or the key with a stack prefix. */
+export const engineName = (
+  stack: string,
+  key: string,
+  declared: { readonly name?: string; readonly external?: boolean },
+): string => nonEmpty(declared.name) ?? (declared.external === true ? key : scopedName(stack, key))
+
+/** The namespace label overrides a label of the same name in the file. */
+export const withStackLabel = (
+  labels: Readonly<Record<string, string>> | undefined,
+  stack: string,
+): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
+
+/** Like Go's `omitempty` in the CLI: omits the field if it is empty, zero or false. */
+export function unlessEmpty(key: string, value: unknown): Record<string, unknown> {
+  const empty =
+    value === undefined ||
+    value === null ||
+    value === '' ||
+    value === 0 ||
+    value === false ||
+    (typeof value === 'object' && Object.keys(value).length === 0)
+  return empty ? {} : { [key]: value }
+}
+
+export const ifDefined = (key: string, value: unknown): Record<string, unknown> =>
+  value === undefined ? {} : { [key]: value }
+
+/** Stable sort in byte order, matching Go's string comparison. */
+export const sortedBy = <T>(items: readonly T[], key: (item: T) => string): T[] =>
+  items.toSorted((a, b) => Buffer.compare(Buffer.from(key(a)), Buffer.from(key(b))))
+
+export function isApiAtLeast(apiVersion: string, minimum: string): boolean {
+  const [major = 0, minor = 0] = apiVersion.split('.').map(Number)
+  const [minMajor = 0, minMinor = 0] = minimum.split('.').map(Number)
+  return major === minMajor ? minor >= minMinor : major > minMajor
+}
+
+export const nonEmpty = (value: string | undefined): string | undefined => (value === '' ? undefined : value)

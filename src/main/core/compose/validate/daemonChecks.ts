@@ -1,0 +1,186 @@
+// Finds settings that the CLI accepts but the daemon rejects halfway through a deploy (verified on Engine 20.10
+// and 28.5). These are only warnings, because the file is valid and `docker stack deploy` does not check them.
+import { joinWithOr } from '../../../../shared/compose/shape.ts'
+import { constraint } from '../../../../shared/model/serviceSpec.ts'
+import { isImageId } from '../../docker/imageReference.ts'
+import type { ComposeFile, ComposeService } from '../composeFile.ts'
+import { nanoCpus } from '../convert/deploy.ts'
+import { isAbsolute } from '../load/mountSpec.ts'
+import type { Path, Problems } from '../load/problems.ts'
+import type { Span } from '../load/tree.ts'
+
+/** The path is relative to the service or network. */
+type Rejection = readonly [path: Path, message: string, hint: string]
+
+/** @param spanAt returns the position of a path or its closest ancestor */
+export function warnAboutDaemonRejections(
+  file: ComposeFile,
+  spanAt: (path: Path) => Span | null,
+  problems: Problems,
+): void {
+  const report = (basePath: Path, rejections: readonly Rejection[]): void => {
+    for (const [path, message, hint] of rejections) {
+      const fullPath = [...basePath, ...path]
+      problems.warning('engineRefuses', fullPath, spanAt(fullPath), message, hint)
+    }
+  }
+  for (const service of file.services) {
+    const checks = [
+      checkName(service),
+      checkImage(service),
+      checkDeploy(service),
+      checkMounts(service),
+      checkTemplates(service),
+    ]
+    report(
+      ['services', service.name],
+      checks.flatMap((check) => [...check]),
+    )
+  }
+  for (const [name, { driver = '', external }] of Object.entries(file.networks)) {
+    if (external === true || !localDrivers.includes(driver) || !file.services.some(usesNetwork(name)))
+      continue
+    report(
+      ['networks', name],
+      [
+        [
+          ['driver'],
+          `The network ${name} uses the single-host ${driver} driver, so Swarm will reject services that use it.`,
+          'Set driver to overlay, or remove it.',
+        ],
+      ],
+    )
+  }
+}
+
+const localDrivers = ['bridge', 'macvlan', 'ipvlan']
+
+/** A service that lists no networks uses the default network. */
+const usesNetwork =
+  (network: string) =>
+  ({ networks = {} }: ComposeService): boolean =>
+    Object.hasOwn(networks, network) || (network === 'default' && Object.keys(networks).length === 0)
+
+function* checkName({ name }: ComposeService): Generator<Rejection> {
+  if (/^[\w-]*[a-z\d]$/i.test(name)) return
+  yield [
+    [],
+    `Swarm will reject the name ${name} because it is not a valid DNS name.`,
+    'Use only letters, digits, - and _, and end with a letter or digit.',
+  ]
+}
+
+/** Based on validateImage in the SwarmKit source. Not verified against a daemon. */
+function* checkImage({ name, image }: ComposeService): Generator<Rejection> {
+  if (!isImageId(image)) return
+  yield [
+    ['image'],
+    `Swarm will reject ${name}: the image is an ID (64 hexadecimal digits) instead of a name.`,
+    'Use the format registry/name:tag.',
+  ]
+}
+
+function* checkDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator<Rejection> {
+  const { update_config: update, rollback_config: rollback, restart_policy: restart, resources } = deploy
+  const actions = ['pause', 'continue', 'rollback']
+  const enumSettings = [
+    [['endpoint_mode'], deploy.endpoint_mode, ['vip', 'dnsrr']],
+    [['restart_policy', 'condition'], restart?.condition, ['any', 'on-failure', 'none']],
+    [['update_config', 'failure_action'], update?.failure_action, actions],
+    [['rollback_config', 'failure_action'], rollback?.failure_action, actions],
+  ] as const
+  for (const [path, value = '', allowed] of enumSettings) {
+    if (value === '' || allowed.some((each) => each === value)) continue
+    yield [
+      ['deploy', ...path],
+      `Swarm will reject ${name}: ${path.at(-1) ?? ''} cannot be ${value}.`,
+      `Use ${joinWithOr(allowed)}.`,
+    ]
+  }
+  if (deploy.endpoint_mode === 'dnsrr' && ports.some(({ mode }) => mode !== 'host')) {
+    yield [
+      ['deploy', 'endpoint_mode'],
+      `Swarm will reject ${name}: with dnsrr, ports can be published only in host mode.`,
+      'Use the long port syntax with mode: host, or remove endpoint_mode.',
+    ]
+  }
+  if (update !== undefined && deploy.mode?.endsWith('-job') === true) {
+    yield [
+      ['deploy', 'update_config'],
+      `Swarm will reject ${name}: a job cannot have update_config.`,
+      'Remove update_config.',
+    ]
+  }
+  for (const key of ['update_config', 'rollback_config'] as const) {
+    const ratio = deploy[key]?.max_failure_ratio ?? 0
+    if (ratio >= 0 && ratio <= 1) continue
+    yield [
+      ['deploy', key, 'max_failure_ratio'],
+      `Swarm will reject ${name}: max_failure_ratio must be between 0 and 1.`,
+      'Use a number from 0 to 1.',
+    ]
+  }
+  for (const key of ['limits', 'reservations'] as const) {
+    const { cpus = '', memory = 0 } = resources?.[key] ?? {}
+    const nano = nanoCpus(cpus)
+    if (typeof nano === 'number' && nano !== 0 && nano < 1e6) {
+      yield [
+        ['deploy', 'resources', key, 'cpus'],
+        `Swarm will reject ${name}: ${cpus} CPUs is below the minimum.`,
+        'Use 0.001 or more.',
+      ]
+    }
+    if (memory !== 0 && memory < 4 * 2 ** 20) {
+      yield [
+        ['deploy', 'resources', key, 'memory'],
+        `Swarm will reject ${name}: ${memory} bytes of memory is below the minimum.`,
+        'Use 4M or more. A number without a unit is in bytes.',
+      ]
+    }
+  }
+  for (const [index, text] of (deploy.placement?.constraints ?? []).entries()) {
+    if (constraint.safeParse(text).success) continue
+    yield [
+      ['deploy', 'placement', 'constraints', index],
+      `“${text}” is not a valid placement constraint.`,
+      'Use a format such as node.labels.disk == ssd, without quotes around the value.',
+    ]
+  }
+}
+
+function* checkMounts({ name, volumes = [] }: ComposeService): Generator<Rejection> {
+  const targets = new Set<string>()
+  for (const [index, { type, target = '' }] of volumes.entries()) {
+    if (targets.has(target)) {
+      yield [['volumes', index], `Swarm will reject ${name}: it mounts ${target} twice.`, 'Keep one of them.']
+    } else if (type !== 'npipe' && !isAbsolute(target)) {
+      yield [
+        ['volumes', index],
+        `No task of ${name} can start: the mount target “${target}” is not an absolute path.`,
+        'Start the path with /, as in /var/lib/data.',
+      ]
+    }
+    targets.add(target)
+  }
+}
+
+/** Checks placeholders such as `{{.Node.Hostname}}`, which Docker expands for each task. */
+function* checkTemplates({ name, hostname = '', environment = {} }: ComposeService): Generator<Rejection> {
+  const texts = [
+    [['hostname'], hostname],
+    ...Object.entries(environment).map(([key, value]) => [['environment', key], value ?? ''] as const),
+  ] as const
+  for (const [path, text] of texts) {
+    for (const [placeholder, field = ''] of text.matchAll(/\{\{ ?\.([\w.]+) ?\}\}/g)) {
+      if (templateFields.test(field)) continue
+      yield [
+        path,
+        `Swarm will reject ${name}: ${placeholder} is not a valid placeholder.`,
+        'Valid placeholders include .Service.Name, .Node.Hostname, .Node.ID, .Task.Name and .Task.Slot.',
+      ]
+    }
+  }
+}
+
+const templateFields =
+  /^(?:Service(?:\.(?:ID|Name|Labels(?:\.\w+)?))?|Node(?:\.(?:ID|Hostname|Platform(?:\.(?:Architecture|OS))?))?|Task(?:\.(?:ID|Name|Slot))?)$/

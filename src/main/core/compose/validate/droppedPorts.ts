@@ -1,0 +1,31 @@
+// Like `docker stack deploy`, merging keeps one entry per published port. This warns about the dropped entries.
+import type { ComposeFile, ComposePort } from '../composeFile.ts'
+import type { Path, Problems } from '../load/problems.ts'
+import type { Span } from '../load/tree.ts'
+
+/** @param files the files before merging */
+export function warnAboutDroppedPorts(
+  files: readonly ComposeFile[],
+  merged: ComposeFile,
+  spanAt: (path: Path) => Span | null,
+  problems: Problems,
+): void {
+  for (const { name, ports = [] } of merged.services) {
+    const kept = new Set(ports.map(formatPort))
+    const declared = files.flatMap(({ services }) => services.find((each) => each.name === name)?.ports ?? [])
+    const path = ['services', name, 'ports']
+    for (const lost of new Set(declared.map(formatPort))) {
+      if (kept.has(lost)) continue
+      problems.warning(
+        'portLost',
+        path,
+        spanAt(path),
+        `The port ${lost} of ${name} is dropped. Merging keeps only the last entry for each published port, and the last entry without one.`,
+        'docker stack deploy drops it too. Define the service in a single file to keep all its ports.',
+      )
+    }
+  }
+}
+
+const formatPort = ({ published, target, protocol, mode }: ComposePort): string =>
+  `${published === 0 ? '' : `${published}:`}${target}/${protocol === '' ? 'tcp' : protocol}${mode === 'host' ? ' (host)' : ''}`

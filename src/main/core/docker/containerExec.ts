@@ -1,0 +1,189 @@
+// Runs a command to completion in a running container, without a TTY.
+import type { Duplex } from 'node:stream'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from './engine.ts'
+import { engineRequest } from './engineRequest.ts'
+import { waitUntil } from '../jobs/waitUntil.ts'
+
+export interface ExecOptions {
+  readonly signal: AbortSignal
+  /** Defaults to the container's user. `0` is root, regardless of its name in the image. */
+  readonly user?: string
+  /** `NAME=value` entries, added to the container's environment. */
+  readonly env?: readonly string[]
+  /** Written to stdin, which is then closed. An error from the iterable stops the command and is rethrown. */
+  readonly input?: AsyncIterable<Uint8Array>
+}
+
+export interface ExecResult {
+  /** Null if the exit code is unknown. */
+  readonly code: number | null
+  readonly stdout: Buffer
+  readonly stderr: string
+}
+
+/**
+ * @throws AppError `engine.notFound`; `engine.conflict` if the container is not running; `terminal.noShell` if
+ * the command does not exist
+ */
+export async function execInContainer(
+  engine: Engine,
+  container: string,
+  command: readonly string[],
+  options: ExecOptions,
+): Promise<ExecResult> {
+  const stdout: Buffer[] = []
+  const running = execStream(engine, container, command, options)
+  let next = await running.next()
+  while (next.done !== true) {
+    stdout.push(next.value)
+    next = await running.next()
+  }
+  return { ...next.value, stdout: Buffer.concat(stdout) }
+}
+
+/** Yields stdout as it arrives and returns the exit status. Throws the same errors as execInContainer. */
+export async function* execStream(
+  engine: Engine,
+  container: string,
+  command: readonly string[],
+  { signal, user, env, input }: ExecOptions,
+): AsyncGenerator<Buffer, Omit<ExecResult, 'stdout'>> {
+  const about = 'container'
+  const exec = engine.docker.getExec(
+    getExecId(
+      await engineRequest(
+        engine,
+        {
+          method: 'POST',
+          path: `/containers/${encodeURIComponent(container)}/exec`,
+          body: {
+            AttachStdout: true,
+            AttachStderr: true,
+            Cmd: command,
+            ...(user === undefined ? {} : { User: user }),
+            ...(env === undefined ? {} : { Env: env }),
+            ...(input === undefined ? {} : { AttachStdin: true }),
+          },
+          about,
+        },
+        signal,
+      ),
+    ),
+  )
+  const stream = await exec.start({
+    abortSignal: signal,
+    ...(input === undefined ? {} : { hijack: true, stdin: true }),
+  })
+  if (input !== undefined) void writeInput(stream, input, signal)
+  let stderr = ''
+  /** Held back because Docker reports a missing executable as if it were the command's output. */
+  let startError: Buffer | null = null
+  let isFirst = true
+  try {
+    for await (const { isError, bytes } of demultiplex(stream)) {
+      if (isError) {
+        if (stderr.length < MAX_STDERR_CHARS) stderr += bytes.toString('utf8')
+        continue
+      }
+      if (isFirst && bytes.subarray(0, execFailedPrefix.length).toString('latin1') === execFailedPrefix)
+        startError = bytes
+      else {
+        if (startError !== null) yield startError
+        startError = null
+        yield bytes
+      }
+      isFirst = false
+    }
+  } finally {
+    stream.destroy()
+  }
+  const code = await waitForExitCode(engine, exec.id, signal)
+  if ((code === 126 || code === 127) && (startError !== null || stderr.startsWith(execFailedPrefix)))
+    throw new AppError('terminal.noShell', `The image has no ${command[0] ?? 'such program'}.`)
+  if (startError !== null) yield startError
+  return { code, stderr }
+}
+
+/** Never rejects: input errors are passed to the reader of the output stream. */
+async function writeInput(
+  stream: Duplex,
+  input: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<void> {
+  const stop = (): void => void stream.destroy(new AppError('cancelled', 'Cancelled.'))
+  // The request's abort signal has no effect on a hijacked connection.
+  signal.addEventListener('abort', stop, { once: true })
+  let resume = (): void => {}
+  stream.on('drain', () => resume())
+  stream.once('close', () => {
+    signal.removeEventListener('abort', stop)
+    resume()
+  })
+  try {
+    for await (const chunk of input) {
+      // If the command exited early, its output gives the reason.
+      if (!stream.writable) return
+      if (stream.write(chunk)) continue
+      await new Promise<void>((resolve) => (resume = resolve))
+    }
+    stream.end()
+  } catch (error) {
+    stream.destroy(error instanceof Error ? error : new Error(String(error)))
+  }
+}
+
+const execFailedPrefix = 'OCI runtime exec failed'
+
+const MAX_STDERR_CHARS = 4000
+
+const getExecId = (response: unknown): string =>
+  typeof response === 'object' && response !== null && 'Id' in response ? String(response.Id) : ''
+
+const isRunning = (exec: unknown): boolean =>
+  typeof exec === 'object' && exec !== null && 'Running' in exec && exec.Running === true
+
+/** Polls, because Docker closes the output shortly before it records the exit code. */
+async function waitForExitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
+  const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this command' } as const
+  const exec = await waitUntil({
+    read: () => engineRequest(engine, request, signal),
+    isDone: (state) => !isRunning(state),
+    intervalMs: 50,
+    maxAttempts: 20,
+    signal,
+    attemptAfterAbort: true,
+  })
+  if (typeof exec !== 'object' || exec === null || isRunning(exec)) return null
+  return 'ExitCode' in exec && typeof exec.ExitCode === 'number' ? exec.ExitCode : null
+}
+
+interface OutputChunk {
+  readonly isError: boolean
+  readonly bytes: Buffer
+}
+
+/** Each frame starts with an 8-byte header that holds the stream type and payload length. */
+export async function* demultiplex(stream: AsyncIterable<unknown>): AsyncGenerator<OutputChunk> {
+  let buffered: Buffer = Buffer.alloc(0)
+  /** Bytes remaining in the current frame. */
+  let remaining = 0
+  let isError = false
+  for await (const chunk of stream) {
+    if (!Buffer.isBuffer(chunk)) continue
+    buffered = buffered.length === 0 ? chunk : Buffer.concat([buffered, chunk])
+    while (buffered.length > 0) {
+      if (remaining === 0) {
+        if (buffered.length < 8) break
+        isError = buffered[0] === 2
+        remaining = buffered.readUInt32BE(4)
+        buffered = buffered.subarray(8)
+        continue
+      }
+      const bytes = buffered.subarray(0, remaining)
+      remaining -= bytes.length
+      buffered = buffered.subarray(bytes.length)
+      yield { isError, bytes }
+    }
+  }
+}

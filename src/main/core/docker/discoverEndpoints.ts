@@ -1,0 +1,115 @@
+// Discovers endpoints on this computer: local sockets, DOCKER_HOST, Docker contexts and hosts in ~/.ssh/config.
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import {
+  endpoint as endpointSchema,
+  type Endpoint,
+  type DiscoveredEndpoint,
+} from '../../../shared/model/connection.ts'
+import { readDockerContexts, readDockerHost } from './dockerContexts.ts'
+import { addressOf, parseSshTarget } from '../endpoints/endpoint.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import { configuredOptions, listNamedHosts, getOsUsername } from '../ssh/sshConfig.ts'
+
+type DiscoveryDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
+type SavedAs = (endpoint: Endpoint) => string | null
+
+/**
+ * Lists existing local sockets first, then DOCKER_HOST, contexts and SSH hosts. Opens no connections.
+ * @param savedAs returns the ID of the saved connection for an endpoint, if there is one
+ */
+export async function discoverEndpoints(
+  deps: DiscoveryDeps,
+  savedAs: SavedAs,
+): Promise<DiscoveredEndpoint[]> {
+  const [local, environment, contexts, hosts] = await Promise.all([
+    findLocalEngines(deps, savedAs),
+    readDockerHost(deps),
+    readDockerContexts(deps),
+    findSshHosts(deps, savedAs),
+  ])
+  // Like the Docker CLI, treat DOCKER_HOST as a context.
+  const fromEnvironment =
+    environment === null ? [] : [toDiscovered('context', 'DOCKER_HOST', environment, savedAs)]
+  const fromContexts = contexts.map(({ name, endpoint }) => toDiscovered('context', name, endpoint, savedAs))
+  const seen = new Set<string>()
+  return [...local, ...fromEnvironment, ...fromContexts, ...hosts].filter((each) => {
+    const key = `${each.source === 'local' ? 'context' : each.source} ${each.address}`
+    return !seen.has(key) && seen.add(key)
+  })
+}
+
+async function findLocalEngines(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
+  const runtime =
+    deps.env['XDG_RUNTIME_DIR'] ??
+    (deps.platform === 'linux' ? `/run/user/${process.getuid?.() ?? ''}` : null)
+  const candidates =
+    deps.platform === 'win32'
+      ? [{ name: 'This computer', socket: '//./pipe/docker_engine' }]
+      : [
+          { name: 'This computer', socket: '/var/run/docker.sock' },
+          ...(runtime ? [{ name: 'This computer, rootless', socket: join(runtime, 'docker.sock') }] : []),
+          { name: 'Docker Desktop', socket: join(deps.homeDir, '.docker', 'run', 'docker.sock') },
+        ]
+  const exists = await Promise.all(
+    candidates.map(({ socket }) =>
+      stat(socket).then(
+        (stats) => deps.platform === 'win32' || stats.isSocket(),
+        () => false,
+      ),
+    ),
+  )
+  return candidates
+    .filter((_, index) => exists[index])
+    .map(({ name, socket }) => toDiscovered('local', name, { kind: 'local', socket }, savedAs))
+}
+
+/** Skips Git hosts. Hosts are saved by their alias, as passed to `ssh`, and shown with the resolved address. */
+async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
+  const endpoints: DiscoveredEndpoint[] = []
+  for (const { alias, options } of await listNamedHosts(deps)) {
+    const hop = await resolveHop(alias, deps)
+    if (hop.user === 'git') continue
+    const [jump = 'none'] = options.get('proxyjump') ?? []
+    const jumps =
+      jump.toLowerCase() === 'none' ? [] : jump.split(',').map((each) => resolveHop(each.trim(), deps))
+    const found = endpointSchema.safeParse({ kind: 'ssh', host: alias, user: hop.user })
+    const shown = endpointSchema.safeParse({ kind: 'ssh', ...hop, jump: await Promise.all(jumps) })
+    if (!found.success) continue
+    const { data } = shown.success ? shown : found
+    endpoints.push({
+      ...toDiscovered('sshConfig', alias, found.data, savedAs),
+      address: addressOf(data),
+      // Earlier versions saved the address.
+      savedAs: savedAs(found.data) ?? savedAs(data),
+    })
+  }
+  return endpoints
+}
+
+async function resolveHop(
+  target: string,
+  deps: DiscoveryDeps,
+): Promise<{ host: string; port: number; user: string }> {
+  const { host, port, user } = parseSshTarget(target)
+  const options = await configuredOptions(host, deps)
+  const getOption = (name: string): string | undefined => options.get(name)?.[0]
+  return {
+    host: (getOption('hostname') ?? host).replaceAll('%h', host),
+    port: port ?? Number(getOption('port') ?? 22),
+    user: user ?? getOption('user') ?? getOsUsername(deps),
+  }
+}
+
+const toDiscovered = (
+  source: DiscoveredEndpoint['source'],
+  name: string,
+  endpoint: Endpoint,
+  savedAs: SavedAs,
+): DiscoveredEndpoint => ({
+  source,
+  name,
+  address: addressOf(endpoint),
+  endpoint,
+  savedAs: savedAs(endpoint),
+})

@@ -1,0 +1,198 @@
+// Reaches Docker over SSH by forwarding its socket, or by running `docker system dial-stdio` as a fallback.
+import { AppError } from '../../../shared/errors.ts'
+import type { LinkVia, SshEndpoint } from '../../../shared/model/connection.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { ChannelSocket, CommandEnded } from '../ssh/channelSocket.ts'
+import { hopName, DEFAULT_DOCKER_SOCKET } from '../endpoints/endpoint.ts'
+import { createEngineLink, type EngineLink } from './engineLink.ts'
+import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { SshLink } from './sshLink.ts'
+
+/**
+ * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio uses one. That leaves 8 for requests,
+ * one for the ping and one for short commands.
+ */
+const MAX_SESSIONS = 8
+/** The lower limit if terminals and scripts share the SSH connection. */
+const MAX_SESSIONS_WHEN_SHARED = 3
+
+/**
+ * Opens an SSH connection and locates Docker. Closing the result also closes SSH.
+ * @throws AppError ssh.*, and the errors of `connectEngineOverSsh`
+ */
+export async function openSsh(
+  endpoint: SshEndpoint,
+  secrets: EndpointSecrets,
+  deps: LinkDeps,
+  attempt: Attempt,
+): Promise<EngineLink> {
+  const ssh = await SshLink.open(endpoint, secrets, deps, attempt)
+  try {
+    const link = await connectEngineOverSsh(
+      ssh,
+      endpoint,
+      deps,
+      attempt,
+      ssh.competesForSessions ? MAX_SESSIONS_WHEN_SHARED : MAX_SESSIONS,
+    )
+    return {
+      ...link,
+      close: (abrupt = false) => {
+        link.close(abrupt)
+        if (abrupt) ssh.destroy()
+        else ssh.close()
+      },
+    }
+  } catch (error) {
+    ssh.close()
+    throw error
+  }
+}
+
+/**
+ * Locates Docker over an existing SSH connection, which stays open. Tries, in order: the forwarded socket; the
+ * socket of the user's Docker context (rootless Docker), unless a custom socket is set;
+ * `docker system dial-stdio`; and the same command with `sudo -n`.
+ * @param sessions the number of sshd sessions that dial-stdio may use, not counting the ping
+ * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.tooOld, docker.tooNew, docker.notAnEngine
+ */
+export async function connectEngineOverSsh(
+  ssh: SshLink,
+  endpoint: SshEndpoint,
+  deps: Pick<LinkDeps, 'log'>,
+  attempt: Pick<Attempt, 'signal' | 'onStep'>,
+  sessions: number,
+): Promise<EngineLink> {
+  attempt.onStep(`Looking for Docker on ${endpoint.host}`)
+  const failures: unknown[] = []
+  for await (const route of listRoutes(ssh, endpoint.socket, sessions, attempt.signal)) {
+    try {
+      return await createEngineLink(
+        {
+          ...route,
+          bytesRead: () => ssh.bytesRead,
+          onLost: (listener) => ssh.onLost(listener),
+          close: () => {},
+        },
+        attempt.signal,
+      )
+    } catch (error) {
+      if (attempt.signal.aborted || error instanceof AppError) throw error
+      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: route.via })
+      failures.push(error)
+    }
+  }
+  throw await diagnose(ssh, endpoint, failures, attempt.signal)
+}
+
+interface Route {
+  readonly via: LinkVia
+  readonly dial: () => ChannelSocket
+  readonly maxSockets?: number
+}
+
+async function* listRoutes(
+  ssh: SshLink,
+  configuredSocket: string,
+  sessions: number,
+  signal: AbortSignal,
+): AsyncGenerator<Route> {
+  const forwarded = (path: string): Route => ({
+    via: 'ssh-stream',
+    dial: () => new ChannelSocket((stop) => ssh.streamLocal(path, stop)),
+  })
+  yield forwarded(configuredSocket)
+  const contextSocket =
+    configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
+  if (contextSocket !== null && contextSocket !== configuredSocket) yield forwarded(contextSocket)
+  const stdio = (docker: string) => () =>
+    new ChannelSocket((stop) =>
+      ssh.exec(
+        inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`),
+        stop,
+      ),
+    )
+  yield { via: 'ssh-dial-stdio', dial: stdio('docker'), maxSockets: sessions }
+  // Resolve the path first, because sudo uses its own PATH.
+  yield {
+    via: 'ssh-sudo-dial-stdio',
+    dial: stdio('sudo -n "$(command -v docker || echo docker)"'),
+    maxSockets: sessions,
+  }
+}
+
+/** Returns the socket of the SSH user's current Docker context or DOCKER_HOST. */
+async function readContextSocket(ssh: SshLink, signal: AbortSignal): Promise<string | null> {
+  const { stdout } = await ssh
+    .run(inShell("docker context inspect --format '{{.Endpoints.docker.Host}}'"), signal)
+    .catch(() => ({ stdout: '' }))
+  return /^unix:\/\/(\/.+)$/m.exec(stdout)?.[1]?.trim() ?? null
+}
+
+/**
+ * Non-login shells have a shorter PATH, which may miss a snap or a manually installed docker. The PATH is
+ * extended inside sh, so this works with any login shell.
+ */
+const inShell = (script: string, ...args: readonly string[]): string =>
+  ['sh', '-c', `PATH=$PATH:/usr/sbin:/usr/local/bin:/snap/bin; ${script}`, 'sh', ...args]
+    .map((arg) => (/^[\w-]+$/.test(arg) ? arg : shellQuote(arg)))
+    .join(' ')
+
+// sshd does not report why it could not open a socket, so this script checks on the server.
+const probe = `if [ ! -S "$1" ]; then echo engine-socket-missing
+elif [ -r "$1" ] && [ -w "$1" ]; then echo engine-socket-open
+else echo engine-socket-denied; fi
+if command -v dockerd >/dev/null 2>&1 || command -v docker >/dev/null 2>&1; then echo engine-installed; else echo engine-absent; fi`
+
+async function diagnose(
+  ssh: SshLink,
+  endpoint: SshEndpoint,
+  failures: readonly unknown[],
+  signal: AbortSignal,
+): Promise<AppError> {
+  const { stdout } = await ssh.run(inShell(probe, endpoint.socket), signal).catch(() => ({ stdout: '' }))
+  const stderr = failures
+    .flatMap((failure) => (failure instanceof CommandEnded && failure.stderr ? [failure.stderr] : []))
+    .join('\n')
+  const { host, socket } = endpoint
+  const details = { host, user: endpoint.user, socket }
+  if (stdout.includes('engine-socket-denied') || /permission denied/i.test(stderr))
+    return new AppError(
+      'docker.permission',
+      `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group.`,
+      { details },
+    )
+  if (stdout.includes('engine-socket-open'))
+    return new AppError(
+      'docker.notRunning',
+      `Docker is not running on ${host}: nothing is listening on ${socket}.`,
+      {
+        details,
+      },
+    )
+  if (stdout.includes('engine-installed') || /is the docker daemon running/i.test(stderr))
+    return new AppError(
+      'docker.notRunning',
+      `Docker is not running on ${host}: there is no socket at ${socket}.`,
+      {
+        details,
+      },
+    )
+  if (stdout.includes('engine-absent') || /not found/i.test(stderr))
+    return new AppError(
+      'docker.notFound',
+      `Docker was not found on ${host}: there is no socket at ${socket}.`,
+      {
+        details,
+      },
+    )
+  return new AppError(
+    'docker.permission',
+    `${hopName(endpoint)} can log in but cannot forward a socket or run a command.`,
+    {
+      details,
+      hint: 'Allow stream-local forwarding or a shell for this user in sshd_config, or log in as another user.',
+    },
+  )
+}

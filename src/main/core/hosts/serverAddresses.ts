@@ -1,0 +1,97 @@
+// Reads only a server's network addresses, for forms that ask which address to advertise.
+import { AppError } from '../../../shared/errors.ts'
+import type { MachineFacts } from '../../../shared/model/setup.ts'
+import type { Host } from './host.ts'
+import { ScriptLines } from './scriptLines.ts'
+
+/** The address-related subset of the setup probe script. */
+const addressScript = String.raw`
+LC_ALL=C; export LC_ALL
+PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH
+exec 2>/dev/null
+each() { while IFS= read -r line || [ -n "$line" ]; do printf '%s %s\n' "$1" "$line"; done; }
+ip -o addr show | each addr
+grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
+grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
+exit 0
+`
+
+/** Returns the best candidate first, or an empty list if there is no shell. Errors: `ssh.*`, `link.lost`. */
+export async function readServerAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
+  try {
+    const shell = await host.shell(signal)
+    const { stdout } = await shell.run(addressScript, { signal })
+    return parseAddresses(new ScriptLines(stdout)).map(({ address }) => address)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'host.noShell') return []
+    throw error
+  }
+}
+
+type Address = MachineFacts['addresses'][number]
+
+/** Container and VM interfaces, which other servers cannot reach. */
+const internalInterfacePattern =
+  /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
+
+interface InterfaceAddress {
+  readonly address: string
+  readonly interface: string
+  /** An additional address on the interface, not its primary one. */
+  readonly secondary: boolean
+}
+
+/** Sorted by suitability: the default route's interface first, IPv4 before IPv6, secondary addresses last. */
+export function parseAddresses(lines: ScriptLines): Address[] {
+  const mtus = new Map(
+    lines.all('mtu').map((line) => {
+      const [name = '', mtu = ''] = line.split(' ')
+      return [name, Number(mtu)] as const
+    }),
+  )
+  const routes = { 4: defaultInterfaces4(lines.all('route')), 6: defaultInterfaces6(lines.all('route6')) }
+  const found = parseIpOutput(lines.all('addr'))
+  const rank = (each: InterfaceAddress): number => {
+    const isIpv6 = each.address.includes(':')
+    const routeIndex = routes[isIpv6 ? 6 : 4].indexOf(each.interface)
+    return (isIpv6 ? 100_000 : 0) + (each.secondary ? 10_000 : 0) + (routeIndex < 0 ? 1000 : routeIndex)
+  }
+  return found
+    .filter((each) => !internalInterfacePattern.test(each.interface))
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map((each) => ({
+      address: each.address,
+      interface: each.interface,
+      mtu: mtus.get(each.interface) ?? 1500,
+      defaultRoute: routes[each.address.includes(':') ? 6 : 4][0] === each.interface,
+    }))
+}
+
+/** `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global dynamic eth0\ …`; busybox writes flags as a number. */
+function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
+  return lines.flatMap((line): InterfaceAddress[] => {
+    const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)
+    const [, name = '', address = '', rest = ''] = match ?? []
+    if (match === null || !/\bscope (global|site)\b/.test(rest)) return []
+    if (/\b(temporary|deprecated|tentative|dadfailed)\b/.test(rest)) return []
+    const flags = Number.parseInt(/\bflags ([0-9a-f]+)/.exec(rest)?.[1] ?? '0', 16)
+    const temporary = address.includes(':') && (flags & 0x21) !== 0
+    if (temporary || /^(127\.|169\.254\.)/.test(address)) return []
+    return [{ address, interface: name, secondary: /\bsecondary\b/.test(rest) }]
+  })
+}
+
+/** Sorts /proc/net/route lines by metric. Example: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
+const defaultInterfaces4 = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => line.trim().split(/\s+/))
+    .filter((columns) => columns[1] === '00000000' && columns[7] === '00000000')
+    .toSorted((one, other) => Number(one[6]) - Number(other[6]))
+    .map((columns) => columns[0] ?? '')
+
+/** In /proc/net/ipv6_route, the metric is hexadecimal and the interface is the last column. */
+const defaultInterfaces6 = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => line.trim().split(/\s+/))
+    .toSorted((one, other) => Number.parseInt(one[5] ?? '0', 16) - Number.parseInt(other[5] ?? '0', 16))
+    .map((columns) => columns.at(-1) ?? '')

@@ -1,0 +1,46 @@
+// Skips output that precedes a script's start marker, such as messages from the user's shell profile.
+import type { ShellCommand } from './shellCommand.ts'
+
+export interface ScriptOutput {
+  readonly chunks: AsyncIterable<Uint8Array>
+  /** Whether the script has started. */
+  hasStarted(): boolean
+  /** Whether sh ran at all. */
+  reachedShell(): boolean
+  /** The output between the start of sh and the start of the script, which comes from sudo. */
+  preamble(): string
+}
+
+const MAX_PREAMBLE_BYTES = 64 * 1024
+
+export function skipPreamble(
+  stream: AsyncIterable<unknown>,
+  { scriptMarker, shellMarker }: ShellCommand,
+): ScriptOutput {
+  let head = Buffer.alloc(0)
+  let hasStarted = false
+  async function* readChunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of stream) {
+      if (!(chunk instanceof Uint8Array)) continue
+      if (hasStarted) {
+        yield chunk
+        continue
+      }
+      head = Buffer.concat([head, chunk])
+      const at = head.indexOf(`${scriptMarker}\n`)
+      if (at >= 0) {
+        hasStarted = true
+        const rest = head.subarray(at + scriptMarker.length + 1)
+        head = head.subarray(0, at)
+        if (rest.length > 0) yield rest
+      } else if (head.length > MAX_PREAMBLE_BYTES) head = head.subarray(head.length - MAX_PREAMBLE_BYTES)
+    }
+  }
+  const text = (): string => head.toString('utf8')
+  return {
+    chunks: readChunks(),
+    hasStarted: () => hasStarted,
+    reachedShell: () => hasStarted || text().includes(`${shellMarker}\n`),
+    preamble: () => text().split(`${shellMarker}\n`).at(-1) ?? '',
+  }
+}

@@ -1,0 +1,18 @@
+// Splits long-running work on the main thread into time slices so that the event loop stays responsive.
+import { setImmediate } from 'node:timers/promises'
+
+/** Yields at each point where the work can be paused. */
+export type SliceableWork<Result> = Generator<void, Result, void>
+
+const SLICE_MS = 10
+
+/** Work that fits in one slice runs without a pause. */
+export async function runInSlices<Result>(work: SliceableWork<Result>): Promise<Result> {
+  for (let sliceStart = performance.now(); ;) {
+    const step = work.next()
+    if (step.done === true) return step.value
+    if (performance.now() - sliceStart < SLICE_MS) continue
+    await setImmediate()
+    sliceStart = performance.now()
+  }
+}

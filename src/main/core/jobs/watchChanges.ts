@@ -1,0 +1,54 @@
+// Converts change notifications and polled values into async streams.
+import { isDeepStrictEqual } from 'node:util'
+import { pause } from '../../../shared/util/pause.ts'
+
+/**
+ * Yields immediately and then after each change, at most once per `throttleMs`, until `signal` aborts. Changes that
+ * happen while the consumer is busy are coalesced.
+ */
+export async function* watchChanges(
+  subscribe: (listener: () => void) => () => void,
+  signal: AbortSignal,
+  throttleMs = 0,
+): AsyncGenerator<void> {
+  let dirty = true
+  let wake: () => void = () => {}
+  const onChange = (): void => {
+    dirty = true
+    wake()
+  }
+  const unsubscribe = subscribe(onChange)
+  const onAbort = (): void => wake()
+  signal.addEventListener('abort', onAbort)
+  try {
+    while (!signal.aborted) {
+      if (!dirty) {
+        await new Promise<void>((resolve) => {
+          wake = resolve
+        })
+        continue
+      }
+      dirty = false
+      yield
+      if (throttleMs > 0) await pause(throttleMs, signal)
+    }
+  } finally {
+    unsubscribe()
+    signal.removeEventListener('abort', onAbort)
+  }
+}
+
+/** Yields the current value, then each different value. For data that another process can write, which no listener reports. */
+export async function* pollChanges<T extends object>(
+  read: () => T,
+  intervalMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<T> {
+  let previous: T | null = null
+  while (!signal.aborted) {
+    const value = read()
+    if (!isDeepStrictEqual(value, previous)) yield value
+    previous = value
+    await pause(intervalMs, signal)
+  }
+}

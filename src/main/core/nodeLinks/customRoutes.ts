@@ -1,0 +1,74 @@
+// Stores custom routes to nodes. The endpoint goes in the node's row and its secrets go in the secret store.
+import { SUDO_HOP, type Endpoint } from '../../../shared/model/connection.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { hopsOf, canReuseSecret, findStaleSecretHops } from '../store/endpointSecrets.ts'
+import { owners, type Secrets } from '../store/secrets.ts'
+import type { KnownNodes } from './knownNodes.ts'
+import type { LinkRow } from './nodeLinkTable.ts'
+
+export interface EndpointWithSecrets {
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
+}
+
+export class CustomRoutes {
+  readonly #connectionId: string
+  readonly #known: KnownNodes
+  readonly #secrets: Secrets
+
+  constructor(connectionId: string, known: KnownNodes, secrets: Secrets) {
+    this.#connectionId = connectionId
+    this.#known = known
+    this.#secrets = secrets
+  }
+
+  get({ nodeId, own }: LinkRow): EndpointWithSecrets | null {
+    return own === null
+      ? null
+      : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
+  }
+
+  /** @param endpoint without secrets */
+  async save(row: LinkRow, { endpoint, secrets }: EndpointWithSecrets): Promise<void> {
+    const owner = this.#owner(row.nodeId)
+    this.#known.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
+    this.#secrets.forgetAll(owner)
+    await this.#secrets.saveAll(owner, secrets)
+  }
+
+  forget(row: LinkRow): void {
+    this.#known.put({ ...row, own: null, way: row.way === 'own' ? null : row.way })
+    this.forgetSecrets(row.nodeId)
+  }
+
+  forgetSecrets(nodeId: string): void {
+    this.#secrets.forgetAll(this.#owner(nodeId))
+  }
+
+  #owner(nodeId: string): string {
+    return owners.node(this.#connectionId, nodeId)
+  }
+}
+
+/** Fills in omitted secrets from the same login in one of the saved routes. */
+export function fillMissingSecrets(
+  endpoint: Endpoint,
+  given: EndpointSecrets,
+  savedRoutes: readonly EndpointWithSecrets[],
+): EndpointSecrets {
+  const known = savedRoutes.flatMap((route) =>
+    hopsOf(route.endpoint).map((hop, at) => ({ hop, secret: route.secrets.hops[at] ?? null })),
+  )
+  const sameLogin = savedRoutes.filter(
+    (route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP),
+  )
+  return {
+    hops: hopsOf(endpoint).map(
+      (wanted, at) =>
+        given.hops[at] ??
+        known.find(({ hop, secret }) => secret !== null && canReuseSecret(hop, wanted))?.secret ??
+        null,
+    ),
+    sudo: given.sudo ?? sameLogin.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,
+  }
+}

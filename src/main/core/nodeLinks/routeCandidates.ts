@@ -1,0 +1,172 @@
+// Pure functions that list the possible routes to a node, in the order in which to try them.
+import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
+import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { hopName } from '../endpoints/endpoint.ts'
+
+export interface RouteCandidate {
+  readonly way: NodeRoute
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
+}
+
+/** The route of the cluster connection, including settings from ~/.ssh/config. */
+export interface ConnectionRoute {
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
+  /** Includes jump hosts that the SSH config defines for an alias. */
+  readonly jumps: readonly SshHop[]
+  /** Key files that the SSH config lists for this host. The other nodes may accept them too. */
+  readonly keyFiles: readonly string[]
+  /** The local OS user, which a local connection uses to log in to the other nodes. */
+  readonly user: string
+  /** During a failover, the manager to use as the jump host instead of the saved one. */
+  readonly fallbackManager?: Omit<RouteCandidate, 'way'> | null
+}
+
+export interface NodeToReach {
+  /** The node's swarm address, or an empty string if unknown. */
+  readonly address: string
+  readonly custom: Omit<RouteCandidate, 'way'> | null
+  /** The last route that worked. */
+  readonly remembered: NodeRoute | null
+  /** Whether the cluster connection points to this node. */
+  readonly connected: boolean
+}
+
+const DEFAULT_SSH_PORT = 22
+
+/** Returns an empty list if no route can be derived. */
+export function getRouteCandidates(
+  node: NodeToReach,
+  connection: ConnectionRoute,
+): readonly RouteCandidate[] {
+  const derived = [
+    ...(node.connected
+      ? [{ way: 'connection' as const, endpoint: connection.endpoint, secrets: connection.secrets }]
+      : []),
+    ...getRoutesByAddress(node, connection),
+  ]
+  const preferred = derived.filter(({ way }) => way === node.remembered)
+  const others = derived.filter(({ way }) => way !== node.remembered)
+  const custom = node.custom === null ? [] : [{ way: 'own' as const, ...node.custom }]
+  return [...custom, ...preferred, ...others]
+}
+
+function getRoutesByAddress(node: NodeToReach, connection: ConnectionRoute): readonly RouteCandidate[] {
+  const { endpoint, secrets } = connection
+  // One simulated engine serves all nodes.
+  if (endpoint.kind === 'demo') return node.connected ? [] : [{ way: 'direct', endpoint, secrets }]
+  if (!isUsable(node.address)) return []
+  if (endpoint.kind === 'local')
+    return node.connected
+      ? []
+      : [createDirectRoute(plainLogin(connection.user), node.address, connection, null)]
+  if (endpoint.kind !== 'ssh') return []
+  const logins = getLoginVariants(endpoint, connection.keyFiles)
+  const secret = secrets.hops[0] ?? null
+  const withoutManager = logins.map((login) => createDirectRoute(login, node.address, connection, secret))
+  if (node.connected) return node.address === endpoint.host ? [] : withoutManager
+  return [...withoutManager, ...withoutManager.map((way) => throughManager(way, connection))]
+}
+
+/** Returns the routes for a node's custom login: first direct, then through the current manager. */
+export function getRoutesForLogin(
+  login: SshHop,
+  secret: string | null,
+  connection: ConnectionRoute,
+): readonly RouteCandidate[] {
+  const withoutManager = createDirectRoute(login, login.host, connection, secret)
+  const routes =
+    connection.endpoint.kind === 'ssh'
+      ? [withoutManager, throughManager(withoutManager, connection)]
+      : [withoutManager]
+  // Omit the sudo password, which belongs to the cluster connection's user.
+  return routes.map(({ endpoint, secrets }) => ({ way: 'own', endpoint, secrets: { hops: secrets.hops } }))
+}
+
+function throughManager(
+  { endpoint, secrets }: ReturnType<typeof createDirectRoute>,
+  connection: ConnectionRoute,
+) {
+  const managerJumps = getManagerJumps(connection)
+  return {
+    way: 'throughManager' as const,
+    endpoint: { ...endpoint, jump: managerJumps.jump },
+    secrets: { ...secrets, hops: [secrets.hops[0] ?? null, ...managerJumps.secrets] },
+  }
+}
+
+/** Returns the jump hosts up to and including the current manager, with their secrets. */
+function getManagerJumps({ endpoint, secrets, jumps, fallbackManager }: ConnectionRoute): {
+  readonly jump: SshHop[]
+  readonly secrets: ReadonlyArray<string | null>
+} {
+  const manager = fallbackManager?.endpoint.kind === 'ssh' ? fallbackManager.endpoint : endpoint
+  if (manager.kind !== 'ssh') return { jump: [], secrets: [] }
+  const before = manager === endpoint ? jumps : manager.jump
+  const { hops } = manager === endpoint ? secrets : (fallbackManager?.secrets ?? secrets)
+  return {
+    jump: [...before, hopOf(manager)],
+    secrets: [...before.map((_, at) => hops[at + 1] ?? null), hops[0] ?? null],
+  }
+}
+
+/** Combines the connection's login with its own port and port 22, and with each key file of its alias. */
+function getLoginVariants(endpoint: SshEndpoint, keyFiles: readonly string[]): readonly SshHop[] {
+  const login = hopOf(endpoint)
+  const keys = endpoint.auth.kind === 'auto' ? keyFiles : []
+  const auths = [login.auth, ...keys.map((path) => ({ kind: 'key' as const, path }))]
+  const ports = [...new Set([endpoint.port, DEFAULT_SSH_PORT])]
+  return ports.flatMap((port) => auths.map((auth) => ({ ...login, port, auth, hostKey: null })))
+}
+
+function createDirectRoute(
+  login: SshHop,
+  address: string,
+  { endpoint, jumps, secrets }: ConnectionRoute,
+  secret: string | null,
+): { way: 'direct'; endpoint: SshEndpoint; secrets: EndpointSecrets } {
+  const socket = endpoint.kind === 'ssh' ? endpoint.socket : '/var/run/docker.sock'
+  return {
+    way: 'direct',
+    endpoint: { ...login, kind: 'ssh', host: address, jump: [...jumps], socket },
+    secrets: {
+      hops: [secret, ...jumps.map((_, at) => secrets.hops[at + 1] ?? null)],
+      sudo: endpoint.kind === 'ssh' ? (secrets.sudo ?? null) : null,
+    },
+  }
+}
+
+const hopOf = ({ host, port, user, auth, hostKey }: SshEndpoint): SshHop => ({
+  host,
+  port,
+  user,
+  auth,
+  hostKey,
+})
+const plainLogin = (user: string): SshHop => ({
+  host: '',
+  port: DEFAULT_SSH_PORT,
+  user,
+  auth: { kind: 'auto' },
+  hostKey: null,
+})
+
+/** Loopback and unspecified addresses do not identify a remote node. */
+const isUsable = (address: string): boolean =>
+  address !== '' &&
+  address !== '0.0.0.0' &&
+  address !== '::' &&
+  address !== '::1' &&
+  !address.startsWith('127.')
+
+/** Candidates with the same key use the same hosts and ports, so if one is unreachable, all are. */
+export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
+  endpoint.kind === 'ssh'
+    ? [...endpoint.jump, endpoint].map(({ host, port }) => `${host} ${port}`).join('>')
+    : JSON.stringify(endpoint)
+
+/** Candidates with the same key use the same credentials, so if one is rejected, all are. */
+export const getLoginKey = ({ endpoint }: RouteCandidate): string =>
+  endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

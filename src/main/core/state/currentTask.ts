@@ -1,0 +1,19 @@
+// Swarm replaces tasks instead of restarting them, so work on a task continues in its replacement.
+import type { Task } from '../../../shared/model/task.ts'
+
+/** The task itself, or its running replacement. */
+export function findCurrentTask(tasks: readonly Task[], id: string, before: Task | null): Task | null {
+  const same = tasks.find((task) => task.id === id) ?? null
+  if (same?.phase === 'running') return same
+  const known = same ?? before
+  if (known === null) return null
+  const replacements = tasks.filter(({ serviceId, slot, nodeId, phase }) => {
+    return (
+      phase === 'running' &&
+      serviceId === known.serviceId &&
+      slot === known.slot &&
+      (slot !== null || nodeId === known.nodeId)
+    )
+  })
+  return replacements[0] ?? same
+}

@@ -1,0 +1,19 @@
+// For services that run once, such as migrations. Docker does not restart a slot whose task completed, but
+// still counts it as a missing replica.
+import { isJob, type Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import { getSlotKey } from '../taskOrder.ts'
+
+/** The newest task of each slot, if it completed. Empty for jobs, because Docker counts their completions. */
+export function findCompletedTasks(
+  service: Pick<Service, 'mode' | 'restart'>,
+  tasks: readonly Task[],
+): Task[] {
+  if (service.restart === 'any' || isJob(service)) return []
+  const newest = new Map<string, Task>()
+  for (const task of tasks) {
+    const other = newest.get(getSlotKey(task))
+    if (other === undefined || other.createdAt < task.createdAt) newest.set(getSlotKey(task), task)
+  }
+  return [...newest.values()].filter(({ phase }) => phase === 'complete')
+}

@@ -1,0 +1,158 @@
+// Explains why a mount failed. Docker passes on the kernel's error as an errno message at the end of its own.
+import type { MountOutcome } from '../../../../shared/model/share.ts'
+import { maskMountError } from '../../../../shared/storage/volumeOptions.ts'
+
+export interface MountFailure {
+  readonly outcome: MountOutcome
+  /** One lowercase clause without a period, as in `the server has no export or folder /srv/web`. */
+  readonly cause: string
+  /** Null if the error does not name the volume. */
+  readonly volume: string | null
+}
+
+interface Cause {
+  readonly test: RegExp
+  readonly outcome: MountOutcome
+  /** Restricts the rule to one share type. */
+  readonly only?: 'cifs'
+  /** `source` is the export or share. */
+  readonly describe: (source: string, server: string, kind: 'nfs' | 'cifs' | 'other') => string
+}
+
+/** The first match wins. */
+const causes: readonly Cause[] = [
+  {
+    test: /no such host|could not resolve|error resolving|name or service not known|server misbehaving|lookup .* on /i,
+    outcome: 'no-such-server',
+    describe: (_, server) => `this node cannot resolve the server name ${server}`,
+  },
+  {
+    test: /permission denied|access denied/i,
+    outcome: 'denied',
+    describe: (source, server, kind) =>
+      kind === 'cifs'
+        ? `${server} rejected the credentials or denied access to ${source}`
+        : `${server} does not let this node mount ${source}`,
+  },
+  {
+    test: /operation not permitted/i,
+    outcome: 'denied',
+    describe: (source, server) =>
+      `${server} does not permit this node to mount ${source}; some servers require a source port below 1024`,
+  },
+  {
+    test: /no such file or directory|no such device or address/i,
+    outcome: 'no-such-export',
+    describe: (source, server, kind) =>
+      kind === 'other'
+        ? `${source} does not exist`
+        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} or folder ${source}`,
+  },
+  {
+    test: /not a directory/i,
+    outcome: 'no-such-export',
+    describe: (source, server) => `${source} on ${server} is not a directory`,
+  },
+  {
+    test: /connection refused/i,
+    outcome: 'refused',
+    describe: (_, server, kind) =>
+      `${server} refuses the connection: no ${kind === 'cifs' ? 'SMB' : 'NFS'} server is listening there`,
+  },
+  {
+    // The kernel's CIFS client reports this if the server accepts none of the offered SMB versions.
+    test: /host is down/i,
+    only: 'cifs',
+    outcome: 'wrong-version',
+    describe: (_, server) =>
+      `${server} supports none of the offered SMB versions, probably only SMB 1: try vers=1.0 in the mount options`,
+  },
+  {
+    test: /no route to host|network is unreachable|host is (?:down|unreachable)/i,
+    outcome: 'unreachable',
+    describe: (_, server) => `this node has no route to ${server}, or no host has that address`,
+  },
+  {
+    test: /timed? ?out|deadline exceeded/i,
+    outcome: 'silent',
+    describe: (_, server) => `${server} is not responding: it is off or blocked by a firewall`,
+  },
+  {
+    test: /protocol not supported|protocol version not supported|operation not supported|requested nfs version/i,
+    outcome: 'wrong-version',
+    describe: (_, server) => `${server} does not support this protocol version`,
+  },
+  {
+    test: /no such device|unknown filesystem type|wrong fs type/i,
+    outcome: 'no-client',
+    describe: (_, __, kind) =>
+      kind === 'other'
+        ? 'this node does not support that file system type'
+        : `this node has no ${kind === 'cifs' ? 'CIFS' : 'NFS'} client (its kernel lacks the module)`,
+  },
+  {
+    test: /invalid argument|missing device|unrecognized|bad option/i,
+    outcome: 'wrong-options',
+    describe: () => 'an option is not valid for this kind of share',
+  },
+  { test: /no space left/i, outcome: 'no-space', describe: (source) => `${source} is full` },
+  {
+    test: /stale (?:nfs )?file handle/i,
+    outcome: 'no-such-export',
+    describe: (source, server) => `${source} on ${server} was replaced: the file handle is stale`,
+  },
+  {
+    test: /input\/output error/i,
+    outcome: 'failed',
+    describe: (source, server) => `reading ${source} from ${server} fails`,
+  },
+]
+
+const MOUNT_ERROR =
+  /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
+
+/** Docker copies the image's files into an empty volume, with their owners and modes. */
+const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
+
+/** Null if there is no advice beyond the cause. */
+export function mountRemedy(error: string): string | null {
+  const outcome = parseMountFailure(error)?.outcome
+  if (outcome === 'not-writable')
+    return 'Mount the volume with nocopy (volume: { nocopy: true } in a stack file), or export the share with no_root_squash.'
+  if (outcome === 'no-such-export')
+    return 'Check the path. If only a folder is missing, test the share under Storage ▸ New volume, which offers to create it.'
+  return null
+}
+
+/** Null if the task error is not about a volume. */
+export function parseMountFailure(error: string): MountFailure | null {
+  const volume = /\/volumes\/([^/'"\s]+)\/_data/.exec(error)?.[1] ?? null
+  if (volume !== null && OWNER_CHANGE_REFUSED.test(error)) {
+    const cause = 'the server does not let Docker set the owner of the image’s files in it (root_squash)'
+    return { outcome: 'not-writable', cause, volume }
+  }
+  if (!MOUNT_ERROR.test(error)) return null
+  const [, device = '', data = ''] =
+    /(?:^|: )mount ((?:\/\/|:)?[^\n]*?):\/[^:]*\/volumes\/[^/]+\/_data(?:, (?:flags|data): (.*))?/s.exec(
+      error,
+    ) ?? []
+  const kind = device.startsWith('//') ? 'cifs' : device.startsWith(':') ? 'nfs' : 'other'
+  const address = /\baddr=([^,]+?)(?=,|: |$)/.exec(data)?.[1]
+  const unknown = /lookup ([^\s:]+)/.exec(error)?.[1]
+  const server = unknown ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
+  const source =
+    kind === 'nfs' ? device.slice(1) : kind === 'cifs' ? device.split('/').slice(3).join('/') : device
+  // Match the end first: the error also lists the mount options, and `timeo` or `soft` could look like a cause.
+  const tail = data === '' ? error : (/: ([^:]*(?:: [^:]*)?)$/s.exec(data)?.[1] ?? error)
+  const possible = causes.filter(({ only = kind }) => only === kind)
+  const found =
+    possible.find(({ test }) => test.test(tail)) ?? possible.find(({ test }) => test.test(error)) ?? null
+  const cause =
+    found === null
+      ? 'Docker could not mount it'
+      : found.describe(source || 'the mount source', server || 'the server', kind)
+  return { outcome: found?.outcome ?? 'failed', cause, volume }
+}
+
+/** Docker repeats the mount options, including the password, in its errors. */
+export const withoutMountPasswords = maskMountError

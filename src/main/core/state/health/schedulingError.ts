@@ -1,0 +1,95 @@
+// Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
+import type { Service } from '../../../../shared/model/service.ts'
+
+interface Obstacle {
+  /** How many nodes it rules out. Null if Docker gives no count. */
+  readonly nodes: number | null
+  /** The message if this is the only obstacle. */
+  readonly alone: string
+  /** With several obstacles: the singular and plural phrases that follow the node count. */
+  readonly one: string
+  readonly many: string
+}
+
+/** @param error as in `no suitable node (scheduling constraints not satisfied on 3 nodes; 1 node not available for new tasks)` */
+export function describeSchedulingError(
+  error: string,
+  service: Pick<Service, 'constraints' | 'ports'>,
+): string {
+  const inside = /no suitable node \((.*)\)/s.exec(error)?.[1]
+  if (inside === undefined) return 'No node can take the task'
+  const obstacles = inside.split(/;\s*/).map((part) => parseObstacle(part.trim(), service))
+  const known = obstacles.filter((obstacle) => obstacle !== null)
+  if (known.length !== obstacles.length || known.length === 0) return 'No node can take the task'
+  const [only] = known
+  if (only !== undefined && known.length === 1) return only.alone
+  const clauses = known.map((obstacle) => {
+    if (obstacle.nodes === null) return `some ${obstacle.many}`
+    return `${obstacle.nodes} ${obstacle.nodes === 1 ? obstacle.one : obstacle.many}`
+  })
+  return `No node fits: ${clauses.join(', ')}`
+}
+
+function parseObstacle(part: string, service: Pick<Service, 'constraints' | 'ports'>): Obstacle | null {
+  const count = /(\d+) nodes?\b/.exec(part)?.[1]
+  const nodes = count === undefined ? null : Number(count)
+  const obstacle = (alone: string, one: string, many: string): Obstacle => ({ nodes, alone, one, many })
+  if (part.includes('constraints not satisfied')) {
+    const constraints = service.constraints.length === 0 ? '' : ` (${service.constraints.join(', ')})`
+    return obstacle(
+      `No node meets its constraints${constraints}`,
+      `does not meet its constraints${constraints}`,
+      `do not meet its constraints${constraints}`,
+    )
+  }
+  if (part.includes('insufficient resources')) {
+    return obstacle(
+      'No node has enough free resources for its reservations',
+      'lacks the resources it reserves',
+      'lack the resources it reserves',
+    )
+  }
+  if (part.includes('port already in use')) {
+    const ports = service.ports
+      .filter((port) => port.mode === 'host' && port.published !== null)
+      .map((port) => port.published)
+    const which = ports.length === 0 ? 'its published port' : `port ${ports.join(', ')}`
+    return obstacle(
+      `No node has ${which} free`,
+      `has ${which} in use already`,
+      `have ${which} in use already`,
+    )
+  }
+  if (part.includes('missing plugin')) {
+    return obstacle('No node has the plugin it needs', 'lacks a plugin it needs', 'lack a plugin it needs')
+  }
+  if (part.includes('unsupported platform')) {
+    return obstacle(
+      'Its image does not support the platform of any node',
+      'has a platform that the image does not support',
+      'have a platform that the image does not support',
+    )
+  }
+  if (part.includes('max replicas per node')) {
+    return obstacle(
+      'Every eligible node is at max replicas per node',
+      'is at max replicas per node',
+      'are at max replicas per node',
+    )
+  }
+  if (part.includes('not available for new tasks')) {
+    return obstacle(
+      'Every node is drained, paused or down',
+      'is drained, paused or down',
+      'are drained, paused or down',
+    )
+  }
+  if (part.includes('volume')) {
+    return obstacle(
+      'No node can access its volumes',
+      'cannot access its volumes',
+      'cannot access its volumes',
+    )
+  }
+  return null
+}

@@ -1,0 +1,373 @@
+// The connection to a swarm. It uses the saved manager, and fails over to another while that one is down.
+import { isDeepStrictEqual } from 'node:util'
+import type { AppError, AppErrorData } from '../../../shared/errors.ts'
+import type { Endpoint, LinkState, UnusableManager } from '../../../shared/model/connection.ts'
+import type { EngineConnection } from '../docker/connection.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { toAppError } from '../docker/toAppError.ts'
+import { waitUntilReady } from '../docker/waitUntilReady.ts'
+import { hostAddress } from '../hosts/address.ts'
+import { NoFallbackManagerError, type FallbackManager } from '../nodeLinks/nodeLinks.ts'
+import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+export type ManagerConnection = Pick<
+  EngineConnection,
+  'state' | 'onState' | 'connect' | 'retryNow' | 'disconnect' | 'engine' | 'answer' | 'close'
+>
+
+/** The other managers of a connection's swarm. */
+export interface OtherManagers {
+  /** The hostname of the manager at the saved address. Null if it was never reached. */
+  savedName(): string | null
+  /** Whether the other managers have a quorum without the saved manager. */
+  couldLead(): boolean
+  /** Finds a responding manager. Null if no other is known. Throws `NoFallbackManagerError` if none is usable. */
+  find(signal: AbortSignal): Promise<FallbackManager | null>
+  /** Tests the routes to managers that were never reached, before a failover needs them. */
+  prepare(): void
+}
+
+export interface SwarmConnectionDeps {
+  /** The connection's name. */
+  readonly name: string
+  readonly open: (endpoint: Endpoint, secrets: EndpointSecrets) => ManagerConnection
+  readonly others: OtherManagers
+  /** Throws if the engine is not a working manager of the current swarm. */
+  readonly check: (engine: Engine, signal: AbortSignal) => Promise<void>
+}
+
+export const failoverTiming = {
+  /** A manager that responded this recently may only be restarting, so failover waits. */
+  restartGraceMs: 4_000,
+  /** The delay between two searches. Doubles up to `maxSearchDelayMs`. */
+  searchDelayMs: 5_000,
+  maxSearchDelayMs: 60_000,
+  /** How often the saved manager is checked once it responds again. */
+  checkIntervalMs: 2_000,
+  /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
+  stableMs: 15_000,
+  /** Each failure within `flapWindowMs` after a failback doubles `stableMs`, up to this limit. */
+  maxStableMs: 300_000,
+  flapWindowMs: 600_000,
+  /** After failback, requests on the old connection get this long to finish. */
+  drainTimeoutMs: 30_000,
+} as const
+
+interface Fallback {
+  readonly manager: FallbackManager
+  readonly link: ManagerConnection
+}
+
+/** Owns the connections to the saved manager and to the fallback manager. */
+export class SwarmConnection {
+  readonly #deps: SwarmConnectionDeps
+  readonly #listeners = new Set<(state: LinkState) => void>()
+  readonly #draining = new Map<ManagerConnection, NodeJS.Timeout>()
+  #saved: ManagerConnection
+  #stopListening: () => void = () => {}
+  #fallback: Fallback | null = null
+  /** Ends the search for another manager. */
+  #search: AbortController | null = null
+  /** Ends the checks of the saved manager while another one is in use. */
+  #checks: AbortController | null = null
+  /** Why the saved manager is not in use: a connection error or a swarm error. */
+  #savedError: AppErrorData | null = null
+  /** When the saved manager began reporting an error that a restart can cause (see `mayIndicateRestart`). */
+  #mayRestartSince: number | null = null
+  #tried: readonly UnusableManager[] = []
+  /** Whether the saved manager's connection was down at its last state change. */
+  #wasDisconnected = false
+  /** The user chose the saved manager, regardless of its state. */
+  #isSavedForced = false
+  #stableMs: number = failoverTiming.stableMs
+  #returnedAt = -Infinity
+  #state: LinkState
+
+  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: SwarmConnectionDeps) {
+    this.#deps = deps
+    this.#saved = deps.open(endpoint, secrets)
+    this.#state = this.#saved.state
+    this.#listen()
+  }
+
+  /** The state of the connection in use. A new object after each change. */
+  get state(): LinkState {
+    return this.#state
+  }
+
+  /** The fallback manager, or null while the saved manager is in use. */
+  get other(): FallbackManager | null {
+    return this.#fallback?.manager ?? null
+  }
+
+  onState(listener: (state: LinkState) => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  /** @throws AppError if not connected, like `EngineConnection.engine` */
+  engine(): Engine {
+    return (this.#fallback?.link ?? this.#saved).engine()
+  }
+
+  /** See `EngineConnection.ready`. */
+  ready(signal: AbortSignal): Promise<Engine> {
+    return waitUntilReady(this, signal)
+  }
+
+  connect(): void {
+    this.#saved.connect()
+  }
+
+  /** Retries the saved manager, or fails back immediately if it is already connected. */
+  retryNow(): void {
+    if (this.#fallback !== null && this.#saved.state.state === 'connected') {
+      this.#isSavedForced = true
+      this.#failBack()
+    } else this.#saved.retryNow()
+  }
+
+  /** Starts a failover because the saved manager responds but is restarting or locked. */
+  doubt(error: AppError): void {
+    if (this.#isSavedForced || this.#fallback !== null || this.#search !== null) return
+    if (this.#saved.state.state !== 'connected' || !this.#deps.others.couldLead()) return
+    this.#setSavedError(error.toData())
+    this.#startSearch(0)
+  }
+
+  async disconnect(): Promise<void> {
+    const other = this.#dropFallback()
+    await Promise.all([this.#saved.disconnect(), other?.close()])
+  }
+
+  answer(askId: string, answers: readonly string[] | null): void {
+    this.#saved.answer(askId, answers)
+  }
+
+  /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
+  async relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
+    const old = this.#saved
+    this.#stopListening()
+    const other = this.#dropFallback()
+    this.#saved = this.#deps.open(endpoint, secrets)
+    this.#listen()
+    this.#publish()
+    await Promise.all([old.close(), other?.close()])
+  }
+
+  async close(): Promise<void> {
+    this.#stopListening()
+    this.#listeners.clear()
+    const other = this.#dropFallback()
+    const draining = [...this.#draining].map(([link, timer]) => {
+      clearTimeout(timer)
+      return link.close()
+    })
+    this.#draining.clear()
+    await Promise.all([this.#saved.close(), other?.close(), ...draining])
+  }
+
+  #listen(): void {
+    this.#stopListening = this.#saved.onState((state) => this.#onSaved(state))
+  }
+
+  #onSaved(state: LinkState): void {
+    switch (state.state) {
+      case 'connected':
+        // Latency updates also arrive as `connected`, and must not cancel a search that `doubt` started.
+        if (this.#wasDisconnected) this.#endSearch()
+        this.#wasDisconnected = false
+        if (this.#fallback !== null && this.#checks === null) void this.#checkSaved()
+        break
+      case 'reconnecting':
+        this.#onSavedLost(Date.parse(state.lastLiveAt), state.error)
+        break
+      case 'failed':
+        // Without a scheduled retry, the connection needs a key or password. A failover would hide that.
+        if (state.nextTryAt !== null)
+          this.#onSavedLost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
+        else this.#endSearch()
+        break
+      case 'idle':
+      case 'asking':
+        this.#endSearch()
+        break
+      case 'connecting': // A retry; the search continues.
+        break
+    }
+    this.#publish()
+  }
+
+  /** @param lastLiveAt Unix time in milliseconds of the saved manager's last response, or null if there was none */
+  #onSavedLost(lastLiveAt: number | null, error: AppErrorData): void {
+    this.#checks?.abort()
+    this.#checks = null
+    this.#setSavedError(error)
+    this.#wasDisconnected = true
+    this.#isSavedForced = false
+    if (this.#fallback !== null || this.#search !== null) return
+    const waitMs = lastLiveAt === null ? 0 : lastLiveAt + failoverTiming.restartGraceMs - Date.now()
+    this.#startSearch(Math.max(0, waitMs))
+  }
+
+  /** @param waitMs how long to wait first, in case the saved manager comes back */
+  #startSearch(waitMs: number): void {
+    if (performance.now() - this.#returnedAt < failoverTiming.flapWindowMs)
+      this.#stableMs = Math.min(this.#stableMs * 2, failoverTiming.maxStableMs)
+    else this.#stableMs = failoverTiming.stableMs
+    this.#returnedAt = -Infinity
+    const search = new AbortController()
+    this.#search = search
+    void this.#findOther(waitMs, search.signal)
+  }
+
+  async #findOther(waitMs: number, signal: AbortSignal): Promise<void> {
+    await pause(waitMs, signal)
+    for (let delayMs: number = failoverTiming.searchDelayMs; !signal.aborted; delayMs *= 2) {
+      try {
+        const manager = await this.#deps.others.find(signal)
+        if (manager === null && !signal.aborted) this.#endSearch()
+        if (manager === null || (await this.#use(manager, signal))) return
+      } catch (error) {
+        if (signal.aborted) return
+        this.#tried = error instanceof NoFallbackManagerError ? error.others : []
+        this.#publish()
+      }
+      await pause(Math.min(delayMs, failoverTiming.maxSearchDelayMs), signal)
+    }
+  }
+
+  /** Connects to another manager and switches to it, unless the saved manager has recovered by then. */
+  async #use(manager: FallbackManager, signal: AbortSignal): Promise<boolean> {
+    const link = this.#deps.open(manager.endpoint, manager.secrets)
+    try {
+      const engine = await waitUntilReady(link, signal)
+      // If the saved manager is connected, switching helps only if the other can read the swarm.
+      if (this.#saved.state.state === 'connected') await this.#deps.check(engine, signal)
+    } catch (thrown) {
+      await link.close()
+      if (signal.aborted) return false
+      const error = toAppError(thrown, `Connecting to ${manager.name}`).toData()
+      throw new NoFallbackManagerError([{ nodeId: manager.nodeId, name: manager.name, error }])
+    }
+    if (signal.aborted) {
+      await link.close()
+      return false
+    }
+    this.#endSearch()
+    this.#fallback = { manager, link }
+    link.onState((state) => this.#onOther(link, state))
+    if (this.#saved.state.state === 'connected') void this.#checkSaved()
+    this.#publish()
+    return true
+  }
+
+  #onOther(link: ManagerConnection, state: LinkState): void {
+    if (this.#fallback?.link !== link) return
+    if (state.state === 'connected') return this.#publish()
+    // The fallback is lost too. Return to the saved manager or search for another.
+    this.#dropFallback()
+      ?.close()
+      .catch(() => {})
+    if (this.#saved.state.state === 'connected') this.#publish()
+    else this.#onSaved(this.#saved.state)
+  }
+
+  /** Fails back once the saved manager has been stable for long enough. */
+  async #checkSaved(): Promise<void> {
+    const checks = new AbortController()
+    this.#checks = checks
+    const { signal } = checks
+    let since: number | null = null
+    while (!signal.aborted) {
+      const error = await this.#checkManager(this.#saved, signal)
+      const other = this.#fallback
+      // If neither can read the swarm, show the saved manager's error, so that the user can fix it (by unlocking).
+      const isNoBetter =
+        error !== null && other !== null && (await this.#checkManager(other.link, signal)) !== null
+      if (signal.aborted) return
+      if (isNoBetter) return this.#failBack()
+      since = error === null ? (since ?? performance.now()) : null
+      this.#setSavedError(error)
+      this.#publish()
+      if (since !== null && performance.now() - since >= this.#stableMs) return this.#failBack()
+      await pause(failoverTiming.checkIntervalMs, signal)
+    }
+  }
+
+  async #checkManager(link: ManagerConnection, signal: AbortSignal): Promise<AppErrorData | null> {
+    try {
+      await this.#deps.check(link.engine(), signal)
+      return null
+    } catch (error) {
+      return toAppError(error, 'Checking a manager').toData()
+    }
+  }
+
+  #failBack(): void {
+    const link = this.#dropFallback()
+    this.#returnedAt = performance.now()
+    this.#publish()
+    if (link === null) return
+    const end = (): void => {
+      this.#draining.delete(link)
+      link.close().catch(() => {})
+    }
+    this.#draining.set(link, setTimeout(end, failoverTiming.drainTimeoutMs))
+  }
+
+  /** Stops the failover. The caller must close the returned connection. */
+  #dropFallback(): ManagerConnection | null {
+    const link = this.#fallback?.link ?? null
+    this.#fallback = null
+    this.#endSearch()
+    this.#checks?.abort()
+    this.#checks = null
+    return link
+  }
+
+  #endSearch(): void {
+    this.#search?.abort()
+    this.#search = null
+    this.#tried = []
+  }
+
+  #setSavedError(error: AppErrorData | null): void {
+    this.#savedError = error
+    this.#mayRestartSince =
+      error !== null && mayIndicateRestart(error) ? (this.#mayRestartSince ?? performance.now()) : null
+  }
+
+  #publish(): void {
+    const state = this.#computeState()
+    if (isDeepStrictEqual(state, this.#state)) return
+    this.#state = state
+    for (const listener of this.#listeners) listener(state)
+  }
+
+  #computeState(): LinkState {
+    const saved = this.#saved.state
+    const inUse = this.#fallback?.link.state
+    if (this.#fallback !== null && inUse?.state === 'connected') {
+      const { manager } = this.#fallback
+      const from = this.#deps.others.savedName() ?? this.#deps.name
+      const mayRestart =
+        this.#mayRestartSince !== null && performance.now() - this.#mayRestartSince < RESTART_GRACE_MS
+      return {
+        ...inUse,
+        failover: {
+          from,
+          to: manager.name,
+          address: hostAddress(manager.endpoint),
+          answers: saved.state === 'connected',
+          error: mayRestart ? restartingError(from).toData() : this.#savedError,
+        },
+      }
+    }
+    if ((saved.state === 'reconnecting' || saved.state === 'failed') && this.#tried.length > 0)
+      return { ...saved, others: [...this.#tried] }
+    return saved
+  }
+}

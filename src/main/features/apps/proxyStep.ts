@@ -1,0 +1,35 @@
+// Sets up Traefik as the first deploy step, and predicts its configuration so that the app can be planned.
+import type { ProxySettings } from '../../../shared/model/proxy.ts'
+import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyService.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { parseProxyConfig, type Proxy } from '../../core/proxy/proxy.ts'
+import { setUpProxy } from './setUpProxy.ts'
+import { parseTraefikArgs } from '../../core/proxy/traefikOptions.ts'
+
+export const getPlannedProxy = (settings: ProxySettings): Proxy | null => {
+  const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)
+  return proxy === null ? null : { ...proxy, network: proxyNetwork.name, plainEntryPoint: 'web' }
+}
+
+/** Throws the same validation errors as `setUpProxy`, before making any change. */
+export async function proxyStep(
+  engine: Engine,
+  settings: ProxySettings,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Step> {
+  const { follow } = await setUpProxy(engine, { kind: 'app.proxy', ...settings }, tools, signal)
+  return {
+    title: `Set up Traefik on ${settings.node}`,
+    async *run(stepTools, stopSignal) {
+      if (follow.kind !== 'steps') return { state: 'skipped', detail: 'Already running' }
+      for await (const { detail, log, state } of follow.run(stepTools, stopSignal)) {
+        if (state === 'stopped') return { state: 'stopped' }
+        yield { detail, log }
+      }
+      return { state: 'done', detail: `Traefik is running on ${settings.node}` }
+    },
+  }
+}

@@ -1,0 +1,65 @@
+// Computes the replicas that a load needs, like the Kubernetes autoscaler: it ignores small deviations, scales up
+// quickly, and scales down only after the load has stayed low for five minutes.
+import type { ByLoad } from '../../../shared/model/automation.ts'
+
+export interface LoadSample {
+  /** Epoch milliseconds. */
+  readonly at: number
+  /** The average usage of all tasks, as a percentage of one task's limit. */
+  readonly percent: number
+  readonly replicas: number
+}
+
+const TOLERANCE = 0.1
+const SCALE_DOWN_WINDOW_MS = 5 * 60_000
+/** Measurements arrive at least once a minute. After a longer gap than this, the load in between is unknown. */
+const MAX_GAP_MS = 150_000
+
+export class Autoscaler {
+  /** The replica counts that were needed within the scale-down window. */
+  #recommendations: Array<{ readonly at: number; readonly replicas: number }> = []
+  readonly #maxGapMs: number
+
+  constructor(maxGapMs = MAX_GAP_MS) {
+    this.#maxGapMs = maxGapMs
+  }
+
+  /** Returns the replicas to run now. Call it once per sample. */
+  next(
+    { target, min, max }: Pick<ByLoad, 'target' | 'min' | 'max'>,
+    { at, percent, replicas }: LoadSample,
+  ): number {
+    const ratio = percent / target
+    const desired = Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(replicas * ratio)
+    const scaleUpLimit = Math.max(2 * replicas, replicas + 4)
+    const needed = Math.min(max, Math.max(min, Math.min(desired, scaleUpLimit)))
+    // At the start and after a gap, the five minutes start again from the current count.
+    const last = this.#recommendations.at(-1)
+    if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs)
+      this.#recommendations = [{ at, replicas }]
+    this.#recommendations.push({ at, replicas: needed })
+    this.#recommendations = this.#recommendations.filter((each) => at - each.at < SCALE_DOWN_WINDOW_MS)
+    const recentMax = Math.max(...this.#recommendations.map((each) => each.replicas))
+    return needed >= replicas ? needed : Math.min(max, replicas, recentMax)
+  }
+}
+
+/**
+ * Returns the replicas that a rule would have run for a recorded load, spread evenly over the tasks.
+ * @param history oldest first. `percent` is the total of all tasks relative to one task's limit, or null in a gap.
+ * @param replicas the initial count
+ */
+export function simulateScaling(
+  rule: Pick<ByLoad, 'target' | 'min' | 'max'>,
+  history: ReadonlyArray<{ readonly at: number; readonly percent: number | null }>,
+  replicas: number,
+): number[] {
+  // The history of a week has fewer samples than live measurements.
+  const stepMs = (history[1]?.at ?? 0) - (history[0]?.at ?? 0)
+  const scaler = new Autoscaler(Math.max(MAX_GAP_MS, 1.5 * stepMs))
+  let current = replicas
+  return history.map(({ at, percent }) => {
+    if (percent !== null) current = scaler.next(rule, { at, percent: percent / current, replicas: current })
+    return current
+  })
+}

@@ -1,0 +1,108 @@
+// Stream helpers for zstd compression, compatible with `zstd -d`. Node runs zlib in its thread pool.
+import type { Hash } from 'node:crypto'
+import { addAbortSignal, type Transform } from 'node:stream'
+import { finished, pipeline } from 'node:stream/promises'
+import { constants, createGunzip, createZstdCompress, createZstdDecompress } from 'node:zlib'
+import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
+
+type Bytes = AsyncIterable<Uint8Array>
+
+/** SSH delivers 32 KB at a time, and zlib waits for a thread for each chunk. */
+const CHUNK_BYTES = 2 ** 20
+/** A slow stream is flushed in smaller chunks, so that progress stays visible. */
+const MAX_CHUNK_AGE_MS = 500
+
+export const compressStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(
+    data,
+    createZstdCompress({ chunkSize: CHUNK_BYTES, params: { [constants.ZSTD_c_checksumFlag]: 1 } }),
+    signal,
+  )
+
+export const decompressStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(data, createZstdDecompress({ chunkSize: CHUNK_BYTES }), signal)
+
+export const gunzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(data, createGunzip({ chunkSize: CHUNK_BYTES }), signal)
+
+/** Passes a zstd stream on unchanged while it unpacks a copy for `onPlain`. Throws if the stream is corrupt. */
+export async function* inspectZstdStream(
+  zstd: Bytes,
+  onPlain: (chunk: Buffer) => void,
+  signal: AbortSignal,
+): Bytes {
+  const unpacker = addAbortSignal(signal, createZstdDecompress({ chunkSize: CHUNK_BYTES })).on(
+    'data',
+    onPlain,
+  )
+  // zlib never calls back for a write that fails.
+  const unlessFailed = raceAgainst(new Promise<never>((_, reject) => unpacker.on('error', reject)))
+  try {
+    let written: Promise<unknown> = Promise.resolve()
+    for await (const chunk of zstd) {
+      await unlessFailed(written)
+      written = new Promise((resolve) => unpacker.write(chunk, resolve))
+      yield chunk
+    }
+    await finished(unpacker.end())
+  } catch (error) {
+    signal.throwIfAborted()
+    throw error
+  } finally {
+    unpacker.destroy()
+  }
+}
+
+export async function* batchChunks(data: Bytes): AsyncGenerator<Uint8Array> {
+  let chunks: Uint8Array[] = []
+  let length = 0
+  let since = 0
+  for await (const chunk of data) {
+    if (length === 0) since = performance.now()
+    length += chunk.length
+    chunks.push(chunk)
+    if (length < CHUNK_BYTES && performance.now() - since < MAX_CHUNK_AGE_MS) continue
+    yield chunks.length === 1 ? chunk : Buffer.concat(chunks)
+    chunks = []
+    length = 0
+  }
+  if (length > 0) yield Buffer.concat(chunks)
+}
+
+async function* pipeThrough(data: Bytes, transform: Transform, signal: AbortSignal): Bytes {
+  const piping = pipeline(data, transform, { signal })
+  // The reader gets the error from the transform.
+  piping.catch(() => {})
+  try {
+    yield* transform
+  } catch (error) {
+    signal.throwIfAborted()
+    throw error
+  }
+  await piping
+}
+
+/** Records the size, hash and error of a stream. */
+export class StreamMonitor {
+  readonly #hash: Hash | null
+  bytes = 0
+  /** The source's original error. A connection or worker thread downstream may replace it with another. */
+  thrown: { readonly error: unknown } | null = null
+
+  constructor(hash: Hash | null = null) {
+    this.#hash = hash
+  }
+
+  async *tap(data: Bytes): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const chunk of data) {
+        this.bytes += chunk.length
+        this.#hash?.update(chunk)
+        yield chunk
+      }
+    } catch (error) {
+      this.thrown = { error }
+      throw error
+    }
+  }
+}

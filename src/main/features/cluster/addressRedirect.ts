@@ -1,0 +1,40 @@
+// Builds iptables scripts that redirect a node's traffic from a manager's old address to its current one. This
+// works because managers identify each other by certificate, not by address.
+import { hostOf, portOf } from '../../core/state/savedAddresses.ts'
+import type { OldAddress } from '../../../shared/model/swarm.ts'
+
+type Addresses = Pick<OldAddress, 'told' | 'now'>
+
+/** The rule removes itself after this time, even if Swarmdeck exits. */
+export const REDIRECT_TTL_SECONDS = 900
+
+export const iptablesBinary = (address: string): string =>
+  hostOf(address).includes(':') ? 'ip6tables' : 'iptables'
+
+const rule = ({ told, now }: Addresses): string =>
+  [
+    'OUTPUT -p tcp',
+    `-d ${hostOf(told)} --dport ${portOf(told)}`,
+    '-m comment --comment swarmdeck-old-address',
+    `-j DNAT --to-destination ${now}`,
+  ].join(' ')
+
+/** The command as the user would type it. */
+export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
+  `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${rule(addresses)}`
+
+/** Idempotent. The addresses are inserted unescaped, so they must be validated IP addresses with ports. */
+export function addRedirectScript(addresses: Addresses): string {
+  const tool = `${iptablesBinary(addresses.told)} -w -t nat`
+  const ruleSpec = rule(addresses)
+  return [
+    `${tool} -C ${ruleSpec} 2>/dev/null || ${tool} -I ${ruleSpec} || exit 1`,
+    `setsid sh -c 'sleep ${REDIRECT_TTL_SECONDS}; ${deleteRules(addresses)}' </dev/null >/dev/null 2>&1 &`,
+  ].join('\n')
+}
+
+/** Succeeds even if the rule does not exist. */
+export const removeRedirectScript = (addresses: Addresses): string => `${deleteRules(addresses)}; true`
+
+const deleteRules = (addresses: Addresses): string =>
+  `while ${iptablesBinary(addresses.told)} -w -t nat -D ${rule(addresses)} 2>/dev/null; do :; done`

@@ -1,0 +1,29 @@
+// Allows one backup per swarm at a time across all connections, because stopping two managers could lose quorum.
+import { AppError } from '../../../shared/errors.ts'
+
+/** The name of the manager being backed up, by swarm ID. */
+const inProgress = new Map<string, string>()
+
+/** Throws `engine.conflict` if this process is already backing up the swarm. */
+export function assertNoBackupRunning(swarmId: string): void {
+  const name = inProgress.get(swarmId)
+  if (name === undefined) return
+  throw new AppError('engine.conflict', `A backup of this swarm is already in progress on ${name}.`, {
+    hint: 'Stopping two managers at once could lose quorum. Wait for that backup to finish, then try again.',
+  })
+}
+
+/** Throws `engine.conflict` if the lock is taken. */
+export async function* withBackupLock<T>(
+  swarmId: string,
+  name: string,
+  steps: () => AsyncIterable<T>,
+): AsyncGenerator<T> {
+  assertNoBackupRunning(swarmId)
+  inProgress.set(swarmId, name)
+  try {
+    yield* steps()
+  } finally {
+    inProgress.delete(swarmId)
+  }
+}

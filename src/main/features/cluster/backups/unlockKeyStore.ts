@@ -1,0 +1,124 @@
+// Stores unlock keys. A backup made with autolock needs the key that was current at the time, so it keeps a copy
+// when the swarm rotates its key, turns autolock off or is deleted.
+import type { Backup } from '../../../../shared/model/swarm.ts'
+import type { Log } from '../../../core/deps.ts'
+import { owners, type Secrets } from '../../../core/store/secrets.ts'
+import type { Backups } from './backups.ts'
+
+/** Keys that the user chose to save. They are encrypted like passwords. */
+export interface UnlockKeys {
+  /** The previous key becomes a fallback and stays with its backups. `persistent` means it survives a restart. */
+  save(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
+  /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
+  saveFallback(swarmId: string, key: string): Promise<void>
+  current(swarmId: string): string | null
+  /** The current key, followed by the fallbacks. */
+  all(swarmId: string): readonly string[]
+  /** Call once every manager has the current key. Never throws. */
+  clearFallbacks(swarmId: string): void
+  /** Deletes the swarm's keys, but leaves a copy with the backups that need it. Never throws. */
+  retire(swarmId: string): Promise<void>
+  /** Deletes the swarm's keys, including the backups' copies of the current key. */
+  forget(swarmId: string): Promise<void>
+  /** The connection's last known swarm ID. Needed because a locked node does not report it. */
+  lastSwarm(connectionId: string): string | null
+}
+
+/** The unlock keys of backups made with autolock. Each is stored for as long as its backup exists. */
+export interface BackupKeys {
+  get(backup: Pick<Backup, 'id' | 'swarmId'>): string | null
+  /** Does nothing unless the user has already saved a key for this swarm or backup. Never throws. */
+  save(backup: Pick<Backup, 'id' | 'swarmId'>, key: string): Promise<void>
+  forget(backupId: string): void
+}
+
+export interface UnlockKeyStoreDeps {
+  readonly secrets: Pick<Secrets, 'get' | 'save' | 'copy' | 'forgetAll' | 'persistent'>
+  readonly backups: Pick<Backups, 'list'>
+  readonly lastSwarm: UnlockKeys['lastSwarm']
+  readonly log: Log
+}
+
+export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: UnlockKeyStoreDeps): {
+  readonly unlockKeys: UnlockKeys
+  readonly backupKeys: BackupKeys
+} {
+  const current = (swarmId: string): string | null => secrets.get(owners.swarm(swarmId))
+  const lockedBackups = async (swarmId: string): Promise<string[]> =>
+    (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
+  /** Does not overwrite a backup's existing key, since that backup was made with a different one. */
+  async function copyKeyToBackups(swarmId: string): Promise<void> {
+    for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))
+  }
+  function fallbackKeys(swarmId: string): string[] {
+    const keys: string[] = []
+    for (;;) {
+      const key = secrets.get(owners.swarmBeside(swarmId), keys.length)
+      if (key === null) return keys
+      keys.push(key)
+    }
+  }
+  async function saveFallback(swarmId: string, key: string): Promise<void> {
+    const keys = fallbackKeys(swarmId)
+    if (!keys.includes(key)) await secrets.save(owners.swarmBeside(swarmId), keys.length, key)
+  }
+  const keyOf: BackupKeys['get'] = ({ id, swarmId }) => secrets.get(owners.backup(id)) ?? current(swarmId)
+  return {
+    unlockKeys: {
+      save: async (swarmId, key) => {
+        const before = current(swarmId)
+        if (before !== key) await copyKeyToBackups(swarmId)
+        if (before !== null && before !== key) await saveFallback(swarmId, before)
+        // Without a keychain, this leaves a key saved by the desktop app intact. It may be the only persistent copy.
+        await secrets.save(owners.swarm(swarmId), 0, key)
+        return { persistent: secrets.persistent }
+      },
+      saveFallback,
+      current,
+      all: (swarmId) => [...new Set([current(swarmId) ?? [], fallbackKeys(swarmId)].flat())],
+      clearFallbacks: (swarmId) => {
+        try {
+          secrets.forgetAll(owners.swarmBeside(swarmId))
+        } catch (error) {
+          log('warn', 'Could not delete obsolete unlock keys', { error: String(error) })
+        }
+      },
+      retire: async (swarmId) => {
+        try {
+          await copyKeyToBackups(swarmId)
+          secrets.forgetAll(owners.swarm(swarmId))
+          secrets.forgetAll(owners.swarmBeside(swarmId))
+        } catch (error) {
+          // The swarm change has already succeeded, so a leftover key must not fail the operation.
+          log('warn', 'Could not delete an obsolete unlock key', { error: String(error) })
+        }
+      },
+      forget: async (swarmId) => {
+        const key = current(swarmId)
+        secrets.forgetAll(owners.swarm(swarmId))
+        secrets.forgetAll(owners.swarmBeside(swarmId))
+        if (key === null) return
+        for (const owner of (await lockedBackups(swarmId)).map(owners.backup)) {
+          if (secrets.get(owner) === key) secrets.forgetAll(owner)
+        }
+      },
+      lastSwarm,
+    },
+    backupKeys: {
+      get: keyOf,
+      save: async (backup, key) => {
+        if (keyOf(backup) === null) return
+        try {
+          await secrets.save(owners.backup(backup.id), 0, key)
+        } catch (error) {
+          // The backup is still valid, and gets a copy of the key when the swarm rotates or retires it.
+          log('warn', 'Could not save the unlock key for a backup', {
+            backup: backup.id,
+            error: String(error),
+          })
+        }
+      },
+      forget: (id) => secrets.forgetAll(owners.backup(id)),
+    },
+  }
+}

@@ -1,0 +1,129 @@
+// Decrypts the key file of an autolocked manager, including the Raft key in its header. Docker cannot force a new
+// cluster while the key is encrypted (moby/moby#36852), and unlocking normally needs the quorum that was lost. The
+// file is therefore decrypted while Docker is stopped.
+import { createPrivateKey, type KeyObject } from 'node:crypto'
+import nacl from 'tweetnacl'
+import { AppError } from '../../../../shared/errors.ts'
+
+interface Pem {
+  readonly type: string
+  readonly headers: ReadonlyMap<string, string>
+  /** Base64 without line breaks. */
+  readonly body: string
+}
+
+const unlockKeyPattern = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
+/** PEM headers that contain a Raft key, encrypted with the same unlock key. */
+const raftKeyHeaders = ['raft-dek', 'raft-dek-pending']
+
+/** Whether `certificates/swarm-node.key` is encrypted. */
+export function isLocked(text: string): boolean {
+  const { type, headers } = readPem(text)
+  return type.startsWith('ENCRYPTED') || (headers.get('Proc-Type') ?? '').includes('ENCRYPTED')
+}
+
+/**
+ * Returns the file as it would be without autolock. Docker encrypts it again once the node is the leader.
+ * Throws `swarm.unlockKeyWrong`, or `engine.failed` for an unknown format.
+ * @param text the contents of `certificates/swarm-node.key`
+ */
+export function decryptNodeKey(text: string, unlockKey: string): string {
+  if (!isLocked(text)) return text
+  const secret = secretOf(unlockKey)
+  const { headers, type, body } = readPem(text)
+  const der = nodeKey({ headers, type, body }, secret).export({ type: 'pkcs8', format: 'der' })
+  // Version 0 is older than any real version, so Swarm encrypts the key again.
+  const plainHeaders = [['kek-version', '0']]
+  for (const [name, value] of headers) {
+    if (raftKeyHeaders.includes(name)) plainHeaders.push([name, decryptRecord(value, secret)])
+    else if (name === 'raft-dek-needs-rotation') plainHeaders.push([name, value])
+  }
+  return writePem({
+    type: 'PRIVATE KEY',
+    headers: new Map(sorted(plainHeaders)),
+    body: der.toString('base64'),
+  })
+}
+
+const wrongKeyError = (): AppError =>
+  new AppError('swarm.unlockKeyWrong', 'This unlock key does not match the manager’s node key.', {
+    hint: 'Use the unlock key that was current when the backup was made. It may have been rotated since.',
+    field: 'key',
+  })
+const unknownFormatError = (): AppError =>
+  new AppError('engine.failed', 'The manager’s key file has an unrecognized format.')
+
+function secretOf(unlockKey: string): Buffer {
+  const found = unlockKeyPattern.exec(unlockKey.trim())?.[1]
+  if (found === undefined) throw wrongKeyError()
+  return Buffer.from(found, 'base64')
+}
+
+function nodeKey({ type, headers, body }: Pem, passphrase: Buffer): KeyObject {
+  // Older Docker versions use legacy OpenSSL PEM encryption, which needs these two headers.
+  const opensslHeaders = [...headers].filter(([name]) => name === 'Proc-Type' || name === 'DEK-Info')
+  try {
+    return createPrivateKey({ key: writePem({ type, headers: new Map(opensslHeaders), body }), passphrase })
+  } catch {
+    // Drop the OpenSSL error, because it may quote the key file.
+    throw wrongKeyError()
+  }
+}
+
+/** Algorithm IDs in SwarmKit's encrypted records, which consist of an algorithm, data and a nonce. */
+const algorithm = { none: 0, secretbox: 1 } as const
+
+function decryptRecord(value: string, secret: Buffer): string {
+  const record = readRecord(Buffer.from(value, 'base64'))
+  if (record.algorithm === algorithm.none) return value
+  if (record.algorithm !== algorithm.secretbox) {
+    throw new AppError(
+      'engine.failed',
+      'This manager encrypts its keys in FIPS mode, which Swarmdeck does not support.',
+    )
+  }
+  const hasValidNonce = record.nonce.length === nacl.secretbox.nonceLength
+  const plaintext = hasValidNonce ? nacl.secretbox.open(record.data, record.nonce, secret) : null
+  if (plaintext === null) throw wrongKeyError()
+  return Buffer.from([0x12, plaintext.length, ...plaintext]).toString('base64')
+}
+
+/** A minimal protobuf parser. Field 1 is a number, fields 2 and 3 are bytes, and every varint fits in one byte. */
+function readRecord(bytes: Buffer): { algorithm: number; data: Uint8Array; nonce: Uint8Array } {
+  const record = { algorithm: 0, data: bytes.subarray(0, 0), nonce: bytes.subarray(0, 0) }
+  for (let at = 0; at < bytes.length;) {
+    const tag = bytes[at]
+    const value = bytes[at + 1] ?? 0
+    if (value > 127) throw unknownFormatError()
+    at += 2
+    if (tag === 0x08) record.algorithm = value
+    else if (tag === 0x12) record.data = bytes.subarray(at, (at += value))
+    else if (tag === 0x1a) record.nonce = bytes.subarray(at, (at += value))
+    else throw unknownFormatError()
+  }
+  return record
+}
+
+function readPem(text: string): Pem {
+  const found = /-----BEGIN ([A-Z ]+)-----\r?\n([\s\S]*?)-----END \1-----/.exec(text)
+  const [type, inner] = [found?.[1], found?.[2]]
+  if (type === undefined || inner === undefined) throw unknownFormatError()
+  const lines = inner.split(/\r?\n/)
+  const headers = lines.map((line) => /^([A-Za-z0-9-]+): (.*)$/.exec(line)).filter((each) => each !== null)
+  return {
+    type,
+    headers: new Map(headers.map(([, name = '', value = '']) => [name, value])),
+    body: lines.filter((line) => !line.includes(':')).join(''),
+  }
+}
+
+function writePem({ type, headers, body }: Pem): string {
+  const head = [...headers].map(([name, value]) => `${name}: ${value}\n`)
+  const lines = body.match(/.{1,64}/g) ?? []
+  return `-----BEGIN ${type}-----\n${head.join('')}${head.length > 0 ? '\n' : ''}${lines.join('\n')}\n-----END ${type}-----\n`
+}
+
+const sorted = (entries: readonly string[][]): Array<[string, string]> =>
+  entries
+    .map(([name = '', value = '']): [string, string] => [name, value])
+    .sort(([one], [other]) => one.localeCompare(other))

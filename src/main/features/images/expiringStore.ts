@@ -1,0 +1,56 @@
+// Holds values that are too large to send twice in memory, under an ID, for up to an hour.
+import { randomUUID } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+
+const TTL_MS = 60 * 60_000
+const MAX_ENTRIES = 20
+
+export interface ExpiringStoreOptions {
+  /** Used in the error message, for example `build context`. */
+  readonly label: string
+  readonly now?: () => number
+}
+
+/** Evicts the oldest entry when it is full. */
+export class ExpiringStore<T> {
+  readonly #label: string
+  readonly #now: () => number
+  readonly #entries = new Map<string, { readonly value: T; readonly expiresAt: number }>()
+
+  constructor({ label, now = Date.now }: ExpiringStoreOptions) {
+    this.#label = label
+    this.#now = now
+  }
+
+  /** Returns the new entry's ID. */
+  add(value: T): string {
+    this.#sweep()
+    const id = randomUUID()
+    this.#entries.set(id, { value, expiresAt: this.#now() + TTL_MS })
+    for (const oldest of this.#entries.keys()) {
+      if (this.#entries.size <= MAX_ENTRIES) break
+      this.#entries.delete(oldest)
+    }
+    return id
+  }
+
+  /** Keeps the entry, so that a failed action can be retried. Errors: `input.invalid` if it has expired. */
+  get(id: string): T {
+    this.#sweep()
+    const found = this.#entries.get(id)
+    if (found === undefined)
+      throw new AppError('input.invalid', `The ${this.#label} has expired.`, {
+        hint: 'Choose the files again; they are kept for an hour.',
+      })
+    return found.value
+  }
+
+  forget(id: string): void {
+    this.#entries.delete(id)
+  }
+
+  #sweep(): void {
+    const now = this.#now()
+    for (const [id, { expiresAt }] of this.#entries) if (expiresAt <= now) this.#entries.delete(id)
+  }
+}

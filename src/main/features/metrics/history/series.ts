@@ -1,0 +1,53 @@
+// The history has one series for each node, service and task slot, with a few measures each.
+
+/** In storage order within a block. */
+export const measures = ['cpu', 'memory', 'networkIn', 'networkOut', 'disk'] as const
+export type Measure = (typeof measures)[number]
+
+/** How many measures each kind stores. Tasks are numerous, so they store only what their charts show. */
+export const measureCounts: Readonly<Record<SeriesKey['kind'], number>> = { node: 5, service: 4, task: 2 }
+
+/**
+ * Services are keyed by name and tasks by slot (`shop_web.3`), so that a series continues when a stack is
+ * redeployed or a task is replaced.
+ */
+export interface SeriesKey {
+  readonly kind: 'node' | 'service' | 'task'
+  /** A node's id, or a name. */
+  readonly name: string
+  /** A service's stack (empty if it has none), or a task's service. */
+  readonly owner: string
+  /** Empty except for tasks. */
+  readonly nodeId: string
+}
+
+export interface Sample extends SeriesKey {
+  /** In the order of `measures`. NaN if unknown. */
+  readonly values: readonly number[]
+}
+
+/** One reading of a cluster. It covers the time since the previous reading. */
+export interface Batch {
+  readonly connectionId: string
+  readonly from: number
+  readonly to: number
+  readonly samples: readonly Sample[]
+  /** The cluster's minimum poll interval. */
+  readonly paceMs?: number
+}
+
+export type Subject =
+  | { readonly kind: 'node'; readonly nodeId: string }
+  | { readonly kind: 'service'; readonly name: string }
+  | { readonly kind: 'stack'; readonly name: string }
+
+/** A node's chart includes its tasks, a service's chart its tasks, and a stack's chart its services. */
+export function belongsTo({ kind, name, owner, nodeId }: SeriesKey, subject: Subject): boolean {
+  if (subject.kind === 'node')
+    return (kind === 'node' && name === subject.nodeId) || (kind === 'task' && nodeId === subject.nodeId)
+  if (subject.kind === 'stack') return kind === 'service' && owner === subject.name
+  return (kind === 'service' && name === subject.name) || (kind === 'task' && owner === subject.name)
+}
+
+export const idOf = ({ kind, name, owner, nodeId }: SeriesKey): string =>
+  `${kind}\n${name}\n${owner}\n${nodeId}`

@@ -1,0 +1,61 @@
+// Before the leader is demoted, checks that the remaining managers know each other. The leader cannot tell,
+// so each manager is queried directly.
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { isLeaderless } from '../../core/state/leaderless.ts'
+import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { isAvailableManager, simulateDemotion, forcible } from './quorum.ts'
+import type { RoleAction } from './rolePreview.ts'
+
+const NODE_TIMEOUT_MS = 10_000
+
+/**
+ * A manager that loses power just after its promotion restarts without knowing any peers (SwarmKit, seen with
+ * Engine 20.10). The leader still reports it as reachable, but no new leader could be elected. This calls
+ * GET /nodes on each remaining manager; those that Swarmdeck cannot connect to are assumed to be fine.
+ * Errors: `swarm.quorumAtRisk`, and the errors of `getNode`.
+ */
+export async function checkDemotion(
+  engine: Engine,
+  { role, node, force }: Pick<RoleAction, 'role' | 'node' | 'force'>,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (role !== 'worker' || force) return
+  const [{ id: leavingId }, nodes] = await Promise.all([
+    getNode(engine, node, signal),
+    listNodes(engine, signal),
+  ])
+  const leaving = nodes.find(({ id }) => id === leavingId)
+  if (leaving?.manager?.leader !== true) return
+  const remaining = nodes.filter((each) => each !== leaving && isAvailableManager(each))
+  const results = await Promise.all(remaining.map((each) => isIsolated(each, tools, signal)))
+  const isolated = remaining.filter((_, index) => results[index])
+  const { answering, needed } = simulateDemotion(nodes, leaving.id).after
+  if (isolated.length === 0 || answering - isolated.length >= needed) return
+  const names = formatList(isolated.map(({ hostname }) => hostname))
+  throw new AppError(
+    'swarm.quorumAtRisk',
+    `Demoting ${leaving.hostname} would break the quorum: ${names} ${isolated.length === 1 ? 'has' : 'have'} no record of the other managers.`,
+    { hint: `Demote ${names} and promote it again first.`, details: forcible },
+  )
+}
+
+async function isIsolated(
+  { id }: SwarmNode,
+  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+  try {
+    const host = await nodeHost(id, timeoutSignal)
+    await listNodes(await host.engine(timeoutSignal), timeoutSignal)
+    return false
+  } catch (error) {
+    signal.throwIfAborted()
+    return isLeaderless(error)
+  }
+}

@@ -1,0 +1,167 @@
+// Describes the effects of draining a node, for the drain and removal previews.
+import type { Consequence, ServiceRelocation } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { DrainPlan, ServiceMove } from './drainPlan.ts'
+
+/** @param scaleUpFirst null for a removal, which has no such option and lists the local volumes itself */
+export function describeDrain(
+  { hostname }: SwarmNode,
+  plan: DrainPlan,
+  scaleUpFirst: boolean | null,
+): Consequence[] {
+  const { moves } = plan
+  if (moves.length === 0) return [consequence('idle', `No tasks are running on ${hostname}.`)]
+  const volumes = listPerService(moves, ({ localVolumes }) => localVolumes)
+  const paths = listPerService(moves, ({ hostPaths }) => hostPaths)
+  return [
+    ...describeMoves(moves.filter(({ placed }) => placed > 0)),
+    ...moves.filter(({ fate, placed, tasks }) => fate === 'moves' && placed < tasks).map(describeUnplaced),
+    ...describeGlobalTasks(moves.filter((move) => move.fate === 'ends' && !isNotRestarted(move))),
+    ...describeNotRestarted(moves.filter(isNotRestarted)),
+    ...describeJobs(moves.filter(({ fate }) => fate === 'finishes')),
+    ...(volumes.length > 0 && scaleUpFirst !== null
+      ? [
+          consequence(
+            'warn',
+            `Local volumes stay on ${hostname}.`,
+            `${formatList(volumes)}: the task starts with an empty volume on the new node.`,
+          ),
+        ]
+      : []),
+    ...(paths.length > 0
+      ? [
+          consequence(
+            'warn',
+            `Data in host paths stays on ${hostname}.`,
+            `${formatList(paths)}: the other node must have ${paths.length === 1 ? 'this path' : 'these paths'} too.`,
+          ),
+        ]
+      : []),
+    ...describeDowntime(plan, scaleUpFirst),
+  ]
+}
+
+/** A replicated service whose tasks are not replaced. */
+const isNotRestarted = ({ fate, service }: ServiceMove): boolean =>
+  fate === 'ends' && service.mode.kind === 'replicated'
+const countTasks = (moves: readonly ServiceMove[]): number => moves.reduce((sum, { tasks }) => sum + tasks, 0)
+const formatNames = (moves: readonly ServiceMove[]): string =>
+  formatList(moves.map(({ service }) => service.name))
+/** Returns entries such as `cache of web`. */
+const listPerService = (
+  moves: readonly ServiceMove[],
+  getItems: (move: ServiceMove) => readonly string[],
+): string[] => moves.flatMap((move) => getItems(move).map((each) => `${each} of ${move.service.name}`))
+
+function describeMoves(moves: readonly ServiceMove[]): Consequence[] {
+  if (moves.length === 0) return []
+  const all = moves.reduce((sum, { placed }) => sum + placed, 0)
+  const each = moves.map(({ service, placed }) =>
+    placed === 1 ? service.name : `${service.name} (${placed})`,
+  )
+  return [consequence('hold', `${pluralize(all, 'task')} ${all === 1 ? 'moves' : 'move'}.`, formatList(each))]
+}
+
+function describeUnplaced({ service, tasks, placed, why }: ServiceMove): Consequence {
+  const unplaced = tasks - placed
+  const which = placed > 0 ? `${unplaced} of ${tasks} tasks` : tasks === 1 ? 'its task' : `${tasks} tasks`
+  return consequence('bad', `${service.name} has no other node for ${which}.`, why)
+}
+
+function describeGlobalTasks(moves: readonly ServiceMove[]): Consequence[] {
+  if (moves.length === 0) return []
+  const all = countTasks(moves)
+  return [
+    consequence(
+      'hold',
+      `${pluralize(all, 'global task')} ${all === 1 ? 'stops' : 'stop'}.`,
+      `${formatNames(moves)}: global services run one task per node, so their tasks do not move.`,
+    ),
+  ]
+}
+
+function describeNotRestarted(moves: readonly ServiceMove[]): Consequence[] {
+  if (moves.length === 0) return []
+  const all = countTasks(moves)
+  return [
+    consequence(
+      'warn',
+      `${pluralize(all, 'task')} ${all === 1 ? 'stops and is' : 'stop and are'} not restarted.`,
+      `${formatNames(moves)}: the restart condition is none.`,
+    ),
+  ]
+}
+
+function describeJobs(moves: readonly ServiceMove[]): Consequence[] {
+  if (moves.length === 0) return []
+  const all = countTasks(moves)
+  const global = moves.filter(({ service }) => service.mode.kind === 'global-job')
+  return [
+    consequence(
+      'hold',
+      `${pluralize(all, 'job task')} ${all === 1 ? 'runs' : 'run'} to completion on this node.`,
+      `The drain waits for ${formatNames(moves)}.${global.length === 0 ? '' : ` Swarm stops ${formatNames(global)} on this node as soon as any of its other tasks finishes.`}`,
+    ),
+  ]
+}
+
+function describeDowntime(
+  { moves, scaleUps, notScaled, hasOtherNodes }: DrainPlan,
+  scaleUpFirst: boolean | null,
+): Consequence[] {
+  const ended = moves.filter(isNotRestarted).map(({ service }) => service.name)
+  const unprotected = notScaled.filter(({ name }) => !ended.includes(name))
+  const all = [...scaleUps, ...unprotected].map(({ name }) => name)
+  if (all.length === 0) return []
+  if (scaleUpFirst !== true) {
+    const advice =
+      scaleUps.length === 0 || scaleUpFirst === null ? '' : ' Starting a second task first avoids that.'
+    return [
+      consequence(
+        'warn',
+        `${formatList(all)} will be down briefly.`,
+        `All ${all.length === 1 ? 'its' : 'their'} tasks are ${hasOtherNodes ? 'on these nodes' : 'on this node'} and stop before their replacements start.${advice}`,
+      ),
+    ]
+  }
+  return [
+    ...(scaleUps.length === 0
+      ? []
+      : [
+          consequence(
+            'ok',
+            `${formatList(scaleUps.map(({ name }) => name))} ${scaleUps.length === 1 ? 'stays' : 'stay'} up.`,
+            `${scaleUps.length === 1 ? 'It gets' : 'Each gets'} an extra task on another node until the drain is complete.`,
+          ),
+        ]),
+    ...unprotected.map(({ name, why }) =>
+      consequence('warn', `${name} will still be down briefly.`, `It cannot run a second task: ${why}.`),
+    ),
+  ]
+}
+
+export const toPlacementRows = ({ moves }: DrainPlan): ServiceRelocation[] =>
+  moves.map((move) => ({
+    service: move.service.name,
+    tasks: move.tasks,
+    fate:
+      move.fate !== 'moves'
+        ? move.fate
+        : move.placed === move.tasks
+          ? 'moves'
+          : move.placed === 0
+            ? 'nowhere'
+            : 'partly',
+    to: move.to.map(({ hostname }) => hostname),
+    note: noteOf(move),
+  }))
+
+function noteOf(move: ServiceMove): string {
+  if (move.fate === 'finishes') return 'The drain waits for it.'
+  if (move.fate === 'ends')
+    return isNotRestarted(move) ? 'It is not restarted.' : 'Global service: one task per node.'
+  const leftBehind = [...move.localVolumes, ...move.hostPaths]
+  if (move.why !== '' || leftBehind.length === 0) return move.why
+  return `${formatList(leftBehind)} ${leftBehind.length === 1 ? 'stays' : 'stay'} behind.`
+}

@@ -1,0 +1,184 @@
+// Runs a small script on a node that counts incoming UDP packets, sends packets and opens connections on
+// command. It needs neither root nor a container, but sending requires bash or Python 3.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+
+/** Marks the end of each response. */
+const END_MARKER = 'done'
+
+/** Reads one command per line: `count`, `send ADDRESS PORT TIMES` or `connect PORT ADDRESS…`. */
+const script = String.raw`
+if command -v bash >/dev/null; then with=bash
+elif command -v python3 >/dev/null; then with=python3
+else with=; fi
+limit() { if command -v timeout >/dev/null; then timeout 3 "$@"; else "$@"; fi; }
+one() {
+  if [ $with = bash ]; then
+    limit bash -c 'a=$EPOCHREALTIME
+if exec 3<>"/dev/tcp/$0/$1"; then r=open; else r=refused; fi
+b=$EPOCHREALTIME
+echo "$r $0 $((${'$'}{b/./} - ${'$'}{a/./}))"' "$2" "$1" 2>/dev/null </dev/null
+  else
+    python3 -c 'import socket, sys, time
+a = time.monotonic()
+r = "open"
+try: socket.create_connection((sys.argv[2], int(sys.argv[1])), 3).close()
+except ConnectionRefusedError: r = "refused"
+except OSError: sys.exit()
+print(r, sys.argv[2], int((time.monotonic() - a) * 1e6))' "$1" "$2" 2>/dev/null </dev/null
+  fi
+}
+while read -r what rest; do
+  set -- $rest
+  case $what in
+    count) grep -hE '^(Udp|Tcp)' /proc/net/snmp /proc/net/snmp6 2>/dev/null;;
+    send)
+      case $with in
+        bash) bash -c 'exec 3>"/dev/udp/$0/$1" && for ((i = 0; i < $2; i++)); do echo >&3; done' "$@" 2>/dev/null </dev/null; echo sent;;
+        python3) python3 -c 'import socket, sys
+host, port, times = sys.argv[1:]
+to = socket.getaddrinfo(host, int(port), 0, socket.SOCK_DGRAM)[0]
+s = socket.socket(to[0], to[1])
+for i in range(int(times)): s.sendto(b"\n", to[4])' "$@" 2>/dev/null </dev/null; echo sent;;
+        *) echo unable;;
+      esac;;
+    connect)
+      if [ -z "$with" ]; then echo unable; else
+        port=$1; shift
+        for address; do one "$port" "$address" & done
+        wait
+      fi;;
+  esac
+  echo ${END_MARKER}
+done
+`.trimStart()
+
+export interface KernelCounters {
+  /** Received UDP packets, whether or not a process was listening. */
+  readonly packets: number
+  /** Connections that the kernel refused because nothing was listening. Excludes firewall rejections. */
+  readonly refusals: number
+}
+
+export interface ConnectResult {
+  /** `refused` can come from the target's kernel or from a firewall. */
+  readonly state: 'open' | 'refused'
+  readonly latencyMs: number
+}
+
+export interface Prober {
+  /** Totals since boot. */
+  count(): Promise<KernelCounters>
+  /** Returns false if the node has neither bash nor Python 3. */
+  send(address: string, port: number, times: number): Promise<boolean>
+  /** Returns results by address, omitting those that did not respond. Null without bash or Python 3. */
+  connect(port: number, addresses: readonly string[]): Promise<ReadonlyMap<string, ConnectResult> | null>
+}
+
+const COMMAND_TIMEOUT_MS = 10_000
+
+/** `connectSignal` aborts only the connection attempt; `signal` stops the script. Host errors are passed on. */
+export async function startProber(
+  host: Host,
+  connectSignal: AbortSignal,
+  signal: AbortSignal,
+): Promise<Prober> {
+  const shell = await host.shell(connectSignal)
+  const commands = new CommandQueue()
+  let received: string[] = []
+  let partialLine = ''
+  let resolveResponse: ((lines: string[]) => void) | null = null
+  const exited = shell
+    .run(script, {
+      signal,
+      input: commands,
+      onOutput: (text, from) => {
+        if (from !== 'stdout') return
+        const lines = (partialLine + text).split('\n')
+        partialLine = lines.pop() ?? ''
+        for (const line of lines) {
+          if (line !== END_MARKER) received.push(line)
+          else {
+            resolveResponse?.(received)
+            received = []
+          }
+        }
+      },
+    })
+    .then((): never => {
+      throw new AppError('host.commandFailed', `The network test on ${host.address} exited unexpectedly.`)
+    })
+  exited.catch(() => {})
+  let last: Promise<unknown> = Promise.resolve()
+  const sendCommand = (command: string): Promise<string[]> => {
+    // After a timeout, responses can no longer be matched to commands, so all later commands fail too.
+    const next = last.then(async () => {
+      const response = new Promise<string[]>((resolve, reject) => {
+        resolveResponse = resolve
+        setTimeout(
+          () => reject(new AppError('timeout', `${host.address} is not responding.`)),
+          COMMAND_TIMEOUT_MS,
+        ).unref()
+      })
+      commands.push(command)
+      return Promise.race([response, exited])
+    })
+    last = next
+    return next
+  }
+  // Fail early if the script cannot run on this node.
+  await Promise.race([sendCommand('count'), exited])
+  return {
+    count: async () => parseCounters(await sendCommand('count')),
+    send: async (address, port, times) =>
+      (await sendCommand(`send ${address} ${port} ${times}`))[0] === 'sent',
+    connect: async (port, addresses) => {
+      const lines = await sendCommand(`connect ${port} ${addresses.join(' ')}`)
+      if (lines[0] === 'unable') return null
+      return new Map(
+        lines.flatMap((line): [string, ConnectResult][] => {
+          const [state, address = '', micros] = line.split(' ')
+          if (state !== 'open' && state !== 'refused') return []
+          return [[address, { state, latencyMs: Math.round(Number(micros) / 10) / 100 }]]
+        }),
+      )
+    },
+  }
+}
+
+/** Parses /proc/net/snmp, in which each line of values follows a line of names, and /proc/net/snmp6. */
+export function parseCounters(lines: readonly string[]): KernelCounters {
+  const counters = new Map<string, number>()
+  for (const [index, line] of lines.entries()) {
+    const [kind = '', ...fields] = line.trim().split(/\s+/)
+    const names = lines[index - 1]?.split(/\s+/) ?? []
+    if (/^Udp6\w+$/.test(kind)) counters.set(kind, Number(fields[0]))
+    else if (names[0] === kind && /^-?\d/.test(fields[0] ?? ''))
+      for (const [column, value] of fields.entries())
+        counters.set(`${kind}${names[column + 1]}`, Number(value))
+  }
+  const sum = (...names: string[]): number => names.reduce((all, name) => all + (counters.get(name) ?? 0), 0)
+  return {
+    packets: sum('Udp:InDatagrams', 'Udp:NoPorts', 'Udp6InDatagrams', 'Udp6NoPorts'),
+    refusals: sum('Tcp:OutRsts'),
+  }
+}
+
+/** Feeds lines to the script's stdin. */
+class CommandQueue implements AsyncIterable<Uint8Array> {
+  readonly #waiting: string[] = []
+  #wake: () => void = () => {}
+
+  push(command: string): void {
+    this.#waiting.push(`${command}\n`)
+    this.#wake()
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const command = this.#waiting.shift()
+      if (command === undefined) await new Promise<void>((resolve) => (this.#wake = resolve))
+      else yield Buffer.from(command)
+    }
+  }
+}

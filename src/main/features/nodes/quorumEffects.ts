@@ -1,0 +1,120 @@
+// Describes how a promotion or demotion affects the quorum.
+import { majority } from '../../../shared/swarm/majority.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { quorumOf, faultToleranceOf, type Demotion, type Quorum } from './quorum.ts'
+
+export function describeQuorumAfterDemotion({
+  before,
+  after,
+  unavailable,
+  breaksQuorum,
+}: Demotion): Consequence[] {
+  const names = formatList(unavailable.map(({ hostname }) => hostname))
+  const isSingle = unavailable.length === 1
+  if (breaksQuorum) {
+    return [
+      consequence(
+        'bad',
+        'The swarm may lose its quorum.',
+        `Of the remaining ${pluralize(after.managers, 'manager')}, ${after.answering} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
+          `Nothing could be changed until ${names} ${isSingle ? 'is' : 'are'} back. Running tasks are not affected.`,
+      ),
+    ]
+  }
+  const tone = faultToleranceOf(after) === 0 ? 'warn' : 'ok'
+  const loss =
+    faultToleranceOf(after) === 0
+      ? `The swarm will tolerate no manager failures (currently ${formatTolerance(before)}).`
+      : `The swarm will tolerate ${pluralize(faultToleranceOf(after), 'manager failure')} (currently ${formatTolerance(before)}).`
+  const even = after.managers % 2 === 0 && after.managers > 2 ? ` ${describeEvenCount(after)}` : ''
+  return [
+    consequence(tone, describeRemaining(after), `${loss}${even}`),
+    ...(unavailable.length === 0
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${names} ${isSingle ? 'is' : 'are'} not responding.`,
+            `${isSingle ? 'It already counts' : 'They already count'} as failed.`,
+          ),
+        ]),
+  ]
+}
+
+function describeRemaining({ managers, needed }: Quorum): string {
+  if (managers === 1) return 'Only 1 manager remains.'
+  if (managers === 2) return '2 managers remain, and both are needed for a quorum.'
+  return `${managers} managers remain, and ${needed} are needed for a quorum.`
+}
+
+const formatTolerance = (quorum: Quorum): string =>
+  faultToleranceOf(quorum) <= 0 ? 'none' : String(faultToleranceOf(quorum))
+
+const describeEvenCount = ({ managers }: Quorum): string =>
+  `${managers} managers tolerate no more failures than ${managers - 1}, so an odd number is better.`
+
+export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<SwarmNode>): Consequence[] {
+  const before = quorumOf(nodes)
+  const managers = before.managers + 1
+  const after = { managers, answering: before.answering + 1, needed: majority(managers) }
+  const tolerance = faultToleranceOf(after)
+  const even = managers % 2 === 0
+  const survives = tolerance <= 0 ? 'no manager failures' : pluralize(tolerance, 'manager failure')
+  const current = `currently ${faultToleranceOf(before) <= 0 ? 'none' : faultToleranceOf(before)}`
+  return [
+    consequence(
+      even ? 'warn' : 'ok',
+      `There will be ${managers} managers, and ${after.needed} are needed for a quorum.`,
+      `The swarm will tolerate ${survives} (${current}).${even ? ` ${describeEvenCount(after)}` : ''}`,
+    ),
+    ...(node.state === 'ready'
+      ? [
+          consequence(
+            'hold',
+            `${node.hostname} gets a full copy of the swarm’s state.`,
+            'This includes secrets and join tokens. The other managers must be able to reach it on 2377/tcp.',
+          ),
+        ]
+      : [consequence('warn', `${node.hostname} is ${node.state}.`, 'It becomes a manager when it is back.')]),
+    ...(managers > 7
+      ? [
+          consequence(
+            'warn',
+            'More than 7 managers slow down the swarm.',
+            'Every change is replicated to all of them.',
+          ),
+        ]
+      : []),
+  ]
+}
+
+/** Warns if the demoted node is the leader or the node that Swarmdeck is connected to. */
+export function describeHandover(
+  node: SwarmNode,
+  nodes: Iterable<SwarmNode>,
+  connectedNodeId: string | null,
+): Consequence[] {
+  const others = [...nodes].filter(({ manager, id }) => manager !== null && id !== node.id)
+  return [
+    ...(node.manager?.leader === true
+      ? [
+          consequence(
+            'hold',
+            `${node.hostname} is the leader.`,
+            'Another manager takes over. For a few seconds, nothing can be changed and nodes appear as unknown. If a manager has just joined or restarted, Swarmdeck first waits up to 45 s for it to catch up.',
+          ),
+        ]
+      : []),
+    ...(node.id === connectedNodeId
+      ? [
+          consequence(
+            'warn',
+            `Swarmdeck is connected through ${node.hostname}.`,
+            `A worker cannot manage the swarm, so Swarmdeck will have to connect to ${others.map(({ hostname }) => hostname).join(' or ') || 'another manager'}.`,
+          ),
+        ]
+      : []),
+  ]
+}

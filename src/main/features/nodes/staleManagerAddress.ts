@@ -1,0 +1,80 @@
+// A manager's address is part of the Raft state, so after a restore on another server, joining managers are
+// still sent to the old address. This detects the problem before a new manager joins and breaks the quorum.
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { OldAddress } from '../../../shared/model/swarm.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { hostOf, portOf, joinHostPort } from '../../core/state/savedAddresses.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+
+const placeholderHosts: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1'])
+const NODE_TIMEOUT_MS = 5000
+
+/**
+ * Compares a manager's address in Raft with its advertise address. Returns null if they match.
+ * @param advertised Swarm.NodeAddr from that manager's own /info
+ */
+export function findStaleAddress(
+  { id, hostname, manager }: Pick<SwarmNode, 'id' | 'hostname' | 'manager'>,
+  advertised: string,
+): OldAddress | null {
+  const raftAddress = manager?.address ?? ''
+  if (
+    placeholderHosts.has(hostOf(raftAddress)) ||
+    placeholderHosts.has(advertised) ||
+    hostOf(raftAddress) === advertised
+  )
+    return null
+  return { nodeId: id, name: hostname, told: raftAddress, now: joinHostPort(advertised, portOf(raftAddress)) }
+}
+
+/**
+ * Checks all managers. Another manager is contacted only if its node address differs from its Raft address.
+ * Unreachable managers pass the check.
+ */
+export async function findStaleAddresses(
+  engine: Engine,
+  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<OldAddress[]> {
+  const [{ nodeId, nodeAddress }, nodes] = await Promise.all([
+    readMembership(engine, signal),
+    listNodes(engine, signal),
+  ])
+  const found = await Promise.all(
+    nodes.map(async (node) => {
+      if (node.id === nodeId) return findStaleAddress(node, nodeAddress)
+      return findStaleAddress(node, node.address) === null
+        ? null
+        : findStaleAddress(node, await readAdvertisedAddress(node.id))
+    }),
+  )
+  return found.filter((each) => each !== null)
+
+  /** Empty if the node does not respond. */
+  async function readAdvertisedAddress(id: string): Promise<string> {
+    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+    try {
+      return (
+        await readMembership(await (await nodeHost(id, timeoutSignal)).engine(timeoutSignal), timeoutSignal)
+      ).nodeAddress
+    } catch (error) {
+      if (signal.aborted) throw error
+      return ''
+    }
+  }
+}
+
+/** @throws AppError `swarm.oldAddress` if a new manager would be unable to reach the others */
+export function assertNoStaleAddress(stale: readonly OldAddress[]): void {
+  const [first] = stale
+  if (first === undefined) return
+  const { name, told: raftAddress, now: currentAddress } = first
+  throw new AppError(
+    'swarm.oldAddress',
+    `${name} still gives new managers its old address, ${hostOf(raftAddress)}, instead of ${hostOf(currentAddress)}. They would be unable to reach it, and the swarm would lose its quorum.`,
+    { details: { forcible: true, nodeId: first.nodeId } },
+  )
+}

@@ -1,0 +1,82 @@
+// Describes the state of a node after an interrupted swarm restore or forced new cluster. The node rolls back
+// automatically unless Swarmdeck confirms the change, which happens just before the node can become the leader
+// (see raftState/jobScript.ts).
+import { basename, dirname } from 'node:path/posix'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import {
+  parseOnlyManagerTitle,
+  outsideSwarmDetail,
+  parseReplacedFolder,
+  serviceCommand,
+  defaultService,
+} from '../cluster/index.ts'
+
+export interface RecoveryLeftovers {
+  /** One clause. */
+  readonly detail: string
+  /** Instructions, one per line. Commands get their own lines. */
+  readonly log: readonly string[]
+}
+
+/** @param operation the last journal entry of a `swarm.restore` or `swarm.forceNew` */
+export function describeInterruptedRecovery({
+  action,
+  steps,
+}: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
+  const forcing = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
+  const name = parseOnlyManagerTitle(forcing?.title ?? '')
+  if (forcing === undefined || name === null) return { detail: 'No step had started', log: [] }
+  const folder = steps.map((step) => parseReplacedFolder(step.detail)).find((found) => found !== null) ?? null
+  if (forcing.state === 'done') return { detail: `${name} is the leader`, log: [] }
+  if (forcing.state === 'waiting' || forcing.detail === 'Not begun') {
+    const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
+    if (folder === null) return { detail, log: [] }
+    // A swarm's only manager elects itself, and the node does not roll back once it is the leader.
+    return {
+      detail: `${detail}, unless it is the leader of the restored swarm by then`,
+      log: [
+        `If ${name} has become the leader or was rebooted, restore the previous state manually:`,
+        ...getRollbackCommands(folder),
+      ],
+    }
+  }
+  const detail = `It is not known whether ${name} is the leader`
+  // Docker was started outside any swarm, so the cluster page cannot offer a recovery.
+  const isOutside = steps.some((step) => step.detail === outsideSwarmDetail)
+  const continueHint = isOutside
+    ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
+    : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`
+  if (action.kind !== 'swarm.restore') {
+    // Journals from earlier releases use "Open the key".
+    const isKeyDecrypted = steps.some(({ title }) => /^(?:Decrypt the node key|Open the key)/.test(title))
+    return {
+      detail,
+      log: isKeyDecrypted
+        ? [continueHint, 'Until then, its key may be stored unencrypted on its disk.']
+        : [continueHint],
+    }
+  }
+  return {
+    detail,
+    log: [continueHint, `Or restore the previous state on ${name}:`, ...getRollbackCommands(folder)],
+  }
+}
+
+/** The commands move nothing if the folder is gone, which means that the rollback already happened. */
+function getRollbackCommands(folder: string | null): string[] {
+  if (folder === null) return ['docker swarm leave --force']
+  const previous = basename(folder)
+  const aside = previous.replace('before-restore', 'restored')
+  const moving = [
+    ['cd', dirname(folder)],
+    ['test', '-d', previous],
+    ['mv', 'swarm', aside],
+    ['mv', previous, 'swarm'],
+  ]
+  return [
+    `sudo ${serviceCommand(defaultService, 'stop')}`,
+    shellLine(['sudo', 'sh', '-c', moving.map((args) => shellLine(args)).join(' && ')]),
+    `sudo ${serviceCommand(defaultService, 'start')}`,
+  ]
+}

@@ -1,0 +1,62 @@
+// Checks registry credentials through Docker. The cluster pulls the images, so its proxies, CAs and
+// insecure-registries are what matter. This computer may not be able to reach the registry at all.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+
+const authResponse = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.string().nullish() })
+const httpError = z.looseObject({ statusCode: z.number() })
+
+/**
+ * Returns the identity token that replaces the password, if the registry issues one.
+ * Errors: `registry.refused`, `registry.unreachable` and connection errors. None contains the password.
+ */
+export async function checkCredentials(
+  engine: Engine,
+  server: string,
+  login: RegistryAuthConfig,
+  signal: AbortSignal,
+): Promise<{ readonly identityToken: string | null; readonly detail: string }> {
+  try {
+    const response = authResponse.safeParse(
+      await rawRequest(
+        engine,
+        { method: 'POST', path: '/auth', body: login, about: `registry ${server}` },
+        signal,
+      ),
+    ).data
+    return { identityToken: response?.IdentityToken || null, detail: response?.Status || 'Login Succeeded' }
+  } catch (error) {
+    const { data: status } = httpError.safeParse(error)
+    if (status === undefined) throw toSwarmError(error, `registry ${server}`)
+    const message = redactCredentials(getDockerMessage(error), login)
+    if (
+      status.statusCode === 401 ||
+      status.statusCode === 403 ||
+      /unauthorized|denied|incorrect/i.test(message)
+    ) {
+      throw new AppError('registry.refused', `${server} rejected these credentials: ${message}`)
+    }
+    if (/server gave HTTP response/i.test(message)) {
+      throw new AppError(
+        'registry.unreachable',
+        `${server} uses HTTP, but Docker requires HTTPS: ${message}`,
+        {
+          hint: 'Give the registry a certificate, or add it to insecure-registries in daemon.json on every node.',
+        },
+      )
+    }
+    throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${message}`, {
+      hint: 'Check the registry’s address, and that the connected node can reach it.',
+    })
+  }
+}
+
+/** Docker's error messages can echo the credentials. */
+function redactCredentials(message: string, login: RegistryAuthConfig): string {
+  const secrets = [login.password, login.identitytoken, login.registrytoken].flatMap((each) => each || [])
+  return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), message).trim()
+}

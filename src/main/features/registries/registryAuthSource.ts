@@ -1,0 +1,36 @@
+// Decides which stored credentials a service keeps if an update supplies none. Docker would send them to the
+// new image's registry, whichever it is, so they are kept only if the registry is the same.
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
+
+/** The value for `registryAuthFrom`. Null if neither spec uses the new image's registry. */
+export type RegistryAuthSource = 'spec' | 'previous-spec' | null
+
+/** @param previousImage empty if the service was never updated */
+export function getRegistryAuthSource(
+  image: string,
+  currentImage: string,
+  previousImage: string,
+): RegistryAuthSource {
+  const { registry } = parseImage(image)
+  if (parseImage(currentImage).registry === registry) return 'spec'
+  return previousImage !== '' && parseImage(previousImage).registry === registry ? 'previous-spec' : null
+}
+
+export const registryAuthSourceOf = (
+  { Spec: spec, PreviousSpec: previous }: RawService,
+  image: string,
+): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), previous ? imageOf(previous) : '')
+
+/** Base64 for `{}`, which `docker service update --with-registry-auth` sends if the user is not logged in. */
+const emptyAuth = 'e30='
+
+/** @param registryAuth the X-Registry-Auth header, or undefined to keep the service's credentials */
+export function getUpdateAuth(
+  registryAuth: string | undefined,
+  source: RegistryAuthSource,
+): { readonly registryAuth: string | undefined; readonly query: Readonly<Record<string, string>> } {
+  if (registryAuth !== undefined || source === null)
+    return { registryAuth: registryAuth ?? emptyAuth, query: {} }
+  return { registryAuth: undefined, query: { registryAuthFrom: source } }
+}

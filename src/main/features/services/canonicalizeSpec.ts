@@ -1,0 +1,162 @@
+// Normalizes a service spec so that the spec that was sent and the spec that Docker returns compare equal.
+// Empty values and Docker's defaults are removed.
+import type { Json } from '../../core/compose/stackRequests.ts'
+import {
+  getPath,
+  isRecord,
+  listOf,
+  recordOf,
+  stableStringify,
+  textOf,
+  withPath,
+} from '../../../shared/util/json.ts'
+
+/** Network names by ID. */
+export type NetworkNames = ReadonlyMap<string, string>
+
+/** In these maps, an empty value is still a value. */
+const userDefinedMaps = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls'])
+/** For these keys, an empty object differs from a missing one. */
+const keepIfEmpty = new Set([
+  'Global',
+  'ReplicatedJob',
+  'GlobalJob',
+  'UpdateConfig',
+  'RollbackConfig',
+  'TmpfsOptions',
+])
+/** These are pointers in the Engine API, so zero differs from unset. */
+const keepIfZero = new Set([
+  'Init',
+  'Replicas',
+  'StopGracePeriod',
+  'MaxConcurrent',
+  'TotalCompletions',
+  'Delay',
+  'Window',
+])
+/** The values that Docker fills in for unset fields. */
+const defaults: Readonly<Record<string, string>> = {
+  Runtime: 'container',
+  Isolation: 'default',
+  FailureAction: 'pause',
+  Order: 'stop-first',
+  PublishMode: 'ingress',
+  Protocol: 'tcp',
+}
+/** Docker accepts these values in any case, such as `TCP`, and returns them in lowercase. */
+const caseInsensitiveKeys = new Set(['Protocol', 'PublishMode', 'Propagation'])
+/** Docker accepts a mount's consistency option but does not store it. */
+const discardedKey = 'Consistency'
+
+/** Order has no meaning in these lists. The Docker CLI sorts some of them, and other tools do not. */
+const unorderedLists: ReadonlyArray<readonly string[]> = [
+  ['TaskTemplate', 'Networks'],
+  ['TaskTemplate', 'ContainerSpec', 'Env'],
+  ['TaskTemplate', 'ContainerSpec', 'Mounts'],
+  ['TaskTemplate', 'ContainerSpec', 'Secrets'],
+  ['TaskTemplate', 'ContainerSpec', 'Configs'],
+  ['TaskTemplate', 'Placement', 'Constraints'],
+  ['EndpointSpec', 'Ports'],
+]
+/** Variables sort by name only. The last duplicate wins, so duplicates must keep their order. */
+const sortKeyOf = (path: readonly string[], item: unknown): string =>
+  path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stableStringify(item)
+
+/** @param networks used to replace network IDs in the spec with names */
+export function canonicalizeSpec(spec: Json, networks: NetworkNames): Json {
+  let result = recordOf(prune('', spec, false))
+  const replicated = recordOf(spec['Mode'])['Replicated']
+  const mode = recordOf(spec['Mode'])
+  if (isRecord(replicated) || Object.values(mode).every((each) => each === null || each === undefined)) {
+    result = withPath(result, ['Mode'], { Replicated: { Replicas: getPath(replicated, 'Replicas') ?? 1 } })
+  }
+  const job = mode['ReplicatedJob']
+  if (isRecord(job)) {
+    const maxConcurrent = job['MaxConcurrent'] ?? 1
+    const counts = {
+      MaxConcurrent: maxConcurrent,
+      TotalCompletions: job['TotalCompletions'] ?? maxConcurrent,
+    }
+    result = withPath(result, ['Mode'], { ReplicatedJob: counts })
+  }
+  if (getPath(result, 'EndpointSpec', 'Mode') === 'vip')
+    result = withPath(result, ['EndpointSpec', 'Mode'], undefined)
+  if (isRecord(result['EndpointSpec']) && Object.keys(result['EndpointSpec']).length === 0) {
+    result = withPath(result, ['EndpointSpec'], undefined)
+  }
+  // Docker treats a missing restart policy and an explicit default as different, and restarts tasks for it.
+  if (isRecord(getPath(spec, 'TaskTemplate', 'RestartPolicy'))) {
+    const condition = ['TaskTemplate', 'RestartPolicy', 'Condition']
+    result = withPath(result, condition, getPath(result, ...condition) ?? 'any')
+  }
+  const uses = listOf(getPath(result, 'TaskTemplate', 'Networks')).map((use) => {
+    const target = textOf(getPath(use, 'Target'))
+    return { ...recordOf(use), Target: networks.get(target) ?? target }
+  })
+  if (uses.length > 0) result = withPath(result, ['TaskTemplate', 'Networks'], uses)
+  for (const [list, id] of [
+    ['Secrets', 'SecretID'],
+    ['Configs', 'ConfigID'],
+  ] as const) {
+    const path = ['TaskTemplate', 'ContainerSpec', list]
+    const used = listOf(getPath(result, ...path))
+    if (used.length > 0)
+      result = withPath(
+        result,
+        path,
+        used.map((use) => withPath(recordOf(use), [id], undefined)),
+      )
+  }
+  for (const path of unorderedLists) {
+    const items = listOf(getPath(result, ...path))
+    if (items.length < 2) continue
+    const keyed = items.map((item) => [sortKeyOf(path, item), item] as const)
+    result = withPath(
+      result,
+      path,
+      keyed.toSorted(([one], [other]) => (one < other ? -1 : Number(one > other))).map(([, item]) => item),
+    )
+  }
+  return result
+}
+
+function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
+  if (value === null || value === undefined) return undefined
+  if (Array.isArray(value)) {
+    const items = value.map((each: unknown) => prune('', each, isUserDefined) ?? (isRecord(each) ? {} : each))
+    return items.length === 0 ? undefined : items
+  }
+  if (isRecord(value)) {
+    const hasUserValues = userDefinedMaps.has(key)
+    const entries = Object.entries(value).flatMap(([name, each]) => {
+      const normalized = prune(name, each, hasUserValues)
+      return normalized === undefined ? [] : [[name, normalized] as const]
+    })
+    return entries.length === 0 && !keepIfEmpty.has(key) ? undefined : Object.fromEntries(entries)
+  }
+  if (isUserDefined || keepIfZero.has(key)) return value
+  const normalized = caseInsensitiveKeys.has(key) && typeof value === 'string' ? value.toLowerCase() : value
+  if (
+    normalized === '' ||
+    normalized === 0 ||
+    normalized === false ||
+    normalized === defaults[key] ||
+    key === discardedKey
+  )
+    return undefined
+  return normalized
+}
+
+/**
+ * Whether running tasks would be replaced. Mirrors SwarmKit's IsTaskDirty, which compares the task template
+ * and ports, and ignores placement as long as the node is still eligible.
+ */
+export function restartsTasks(before: Json, after: Json): boolean {
+  const fingerprint = (spec: Json): string =>
+    stableStringify([
+      withPath(recordOf(spec['TaskTemplate']), ['Placement'], undefined),
+      recordOf(spec['EndpointSpec']),
+    ])
+  return fingerprint(before) !== fingerprint(after)
+}

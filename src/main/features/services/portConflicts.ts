@@ -1,0 +1,77 @@
+// Finds port conflicts with other services or within a stack file. As in SwarmKit, an ingress port conflicts
+// with any other use of that port, and a host-mode port conflicts only with ingress ports.
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
+
+export interface PublishedPort {
+  readonly service: string
+  /** For example, `80/tcp`. */
+  readonly port: string
+  readonly host: boolean
+}
+
+/** Docker treats the protocol and publish mode as case-insensitive. */
+const protocolOf = (port: unknown): string => textOf(getPath(port, 'Protocol')).toLowerCase() || 'tcp'
+const isHost = (port: unknown): boolean => textOf(getPath(port, 'PublishMode')).toLowerCase() === 'host'
+
+export function publishedPorts(service: string, spec: Json): PublishedPort[] {
+  return listOf(getPath(spec, 'EndpointSpec', 'Ports')).flatMap((each) => {
+    const published = numberOf(getPath(each, 'PublishedPort'))
+    if (published === 0) return []
+    return [{ service, port: `${published}/${protocolOf(each)}`, host: isHost(each) }]
+  })
+}
+
+/**
+ * Ingress ports that Docker assigned (usually 30000 and up) because the spec has no published port. The
+ * service keeps them unless its number of ports changes; see SwarmKit's reconcilePortConfigs.
+ */
+export function getAssignedPorts(
+  service: string,
+  spec: Json,
+  endpointPorts: readonly unknown[] = [],
+): PublishedPort[] {
+  const ports = listOf(getPath(spec, 'EndpointSpec', 'Ports'))
+  if (ports.length !== endpointPorts.length) return []
+  // A target port can be published twice: once on an explicit port and once on an assigned port.
+  const explicit = new Set(publishedPorts(service, spec).map(({ port }) => port))
+  return ports.flatMap((each) => {
+    if (numberOf(getPath(each, 'PublishedPort')) !== 0 || isHost(each)) return []
+    const assigned = endpointPorts.find(
+      (endpoint) =>
+        !isHost(endpoint) &&
+        getPath(endpoint, 'TargetPort') === getPath(each, 'TargetPort') &&
+        protocolOf(endpoint) === protocolOf(each) &&
+        !explicit.has(`${numberOf(getPath(endpoint, 'PublishedPort'))}/${protocolOf(endpoint)}`),
+    )
+    const published = numberOf(getPath(assigned, 'PublishedPort'))
+    return published === 0 ? [] : [{ service, port: `${published}/${protocolOf(each)}`, host: false }]
+  })
+}
+
+/** `wanted` are the ports in the stack file. `others` are the ports of all other services that remain. */
+export function findPortConflicts(
+  wanted: readonly PublishedPort[],
+  others: readonly PublishedPort[],
+): PlanFinding[] {
+  const findings: PlanFinding[] = []
+  for (const [index, requested] of wanted.entries()) {
+    const duplicate = wanted.slice(0, index).find((each) => portsConflict(each, requested))
+    const taken = duplicate ?? others.find((each) => portsConflict(each, requested))
+    if (taken === undefined) continue
+    const owner = duplicate === undefined ? taken.service : `${taken.service}, in the same file`
+    findings.push({
+      severity: 'error',
+      code: 'plan.portTaken',
+      message: `Port ${requested.port} of ${requested.service} is already used by ${owner}${taken.host ? ' on its nodes' : ''}.`,
+      hint: 'Publish a different port, or remove it from the other service first.',
+      item: requested.service,
+      place: null,
+    })
+  }
+  return findings
+}
+
+export const portsConflict = (a: PublishedPort, b: PublishedPort): boolean =>
+  a.port === b.port && !(a.host && b.host) && (a.service !== b.service || a.host === b.host)

@@ -1,0 +1,21 @@
+// The parsed output of the inspection script: the public facts, plus details that only the findings need.
+import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+
+export interface MachineReading {
+  /** `docker` and `swarm` come from files and processes. Values from the Docker API override them. */
+  readonly facts: MachineFacts
+  /** For example, `Linux` or `Darwin`. Empty if the script did not run. */
+  readonly system: string
+  /** Empty unless sudo failed. */
+  readonly sudoError: string
+  /** The `docker` command is Podman's compatibility wrapper. */
+  readonly podman: boolean
+  /** The Docker CLI is installed, but dockerd is not. */
+  readonly isDaemonMissing: boolean
+  /** Docker was installed as a snap, so its service has a different name. */
+  readonly snap: boolean
+  /** True if daemon.json enables `live-restore`. A dockerd flag can also enable it. */
+  readonly liveRestoreInFile: boolean
+  /** The server's time when the script started, in milliseconds since the epoch. */
+  readonly time: number | null
+}

@@ -1,0 +1,90 @@
+// Helpers that wait for, demote and remove swarm nodes through a manager.
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { changeNode, waitForManagers } from '../../nodes/index.ts'
+import { retryDuringElection } from '../../../core/state/leaderless.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+
+const POLL_INTERVAL_MS = 200
+const RETRY_TIMEOUT_MS = 20_000
+
+/** Docker fails this request while the managers are reconnecting, for example after one restarts. */
+export const listNodesWithRetry = (engine: Engine, signal: AbortSignal): Promise<SwarmNode[]> =>
+  retryDuringElection(() => listNodes(engine, signal), signal, RETRY_TIMEOUT_MS)
+
+/** Polls the nodes until `select` returns a non-null value. Throws `timeout`. */
+export async function waitForNodes<T>(
+  engine: Engine,
+  select: (nodes: readonly SwarmNode[]) => T | null,
+  options: {
+    readonly timeoutMs: number
+    readonly describeTimeout: (nodes: readonly SwarmNode[]) => string
+    readonly hint: string
+  },
+  signal: AbortSignal,
+): Promise<T> {
+  const last = await waitUntil({
+    read: () => listNodesWithRetry(engine, signal).then((nodes) => ({ nodes, found: select(nodes) })),
+    isDone: ({ found }) => found !== null,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: options.timeoutMs,
+    signal,
+  })
+  if (last.found !== null) return last.found
+  throw new AppError(
+    'timeout',
+    `${options.describeTimeout(last.nodes)} after ${options.timeoutMs / 1000} s.`,
+    {
+      hint: options.hint,
+    },
+  )
+}
+
+/** A demotion first waits for recently added managers to finish joining. */
+export async function setRole(
+  engine: Engine,
+  nodeId: string,
+  role: 'manager' | 'worker',
+  signal: AbortSignal,
+): Promise<void> {
+  if (role === 'worker') await waitForManagers(engine, nodeId, signal)
+  await changeNode(engine, nodeId, ({ Spec }) => ({ ...Spec, Role: role }), signal)
+}
+
+/** Resolves once the swarm no longer lists the node as a manager. */
+export async function demote(
+  engine: Engine,
+  { id: nodeId, hostname, manager }: SwarmNode,
+  signal: AbortSignal,
+): Promise<void> {
+  // Docker refuses to demote a node that has the manager role but never became a Raft member.
+  if (manager === null) return
+  await setRole(engine, nodeId, 'worker', signal)
+  await waitForNodes(
+    engine,
+    (nodes) => (nodes.find(({ id }) => id === nodeId)?.manager ? null : true),
+    {
+      timeoutMs: 20_000,
+      describeTimeout: () => `${hostname} was still a manager`,
+      hint: 'The swarm may have lost quorum. Check the managers on the Nodes page.',
+    },
+    signal,
+  )
+}
+
+/** Force-removes a node, demoting it first if it is a manager. Does nothing if the node does not exist. */
+export async function removeNode(engine: Engine, nodeId: string, signal: AbortSignal): Promise<void> {
+  const node = (await listNodesWithRetry(engine, signal)).find(({ id }) => id === nodeId)
+  if (node === undefined) return
+  await demote(engine, node, signal)
+  try {
+    const path = `/nodes/${encodeURIComponent(nodeId)}`
+    const about = `node ${node.hostname}`
+    await engineRequest(engine, { method: 'DELETE', path, query: { force: 1 }, about }, signal)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+  }
+}

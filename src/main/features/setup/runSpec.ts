@@ -1,0 +1,306 @@
+// Builds the spec of a run from the user's choices, the check results and the recommendations.
+import type { MachineFacts, Finding, MachineCheck, MachinePlan, Setup } from '../../../shared/model/setup.ts'
+import { findReducedMtu } from './overlayOptions.ts'
+import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
+import { recommendManagers } from './recommendManagers.ts'
+import type { RunSpec, MachineSpec } from './setupDocument.ts'
+
+type RoleInput = Pick<ReadinessInput, 'choices' | 'localChecks' | 'existing'>
+
+export interface RunSpecInput extends ReadinessInput {
+  /** The advertised addresses of the existing nodes. Empty for a new swarm. */
+  readonly nodeAddresses: readonly string[]
+}
+type AddressInput = Pick<RunSpecInput, 'choices' | 'localChecks' | 'previous' | 'nodeAddresses'>
+
+export function recommendationOf({ choices, localChecks, existing }: RoleInput): Setup['recommendation'] {
+  return recommendManagers(
+    choices.machines.map((machine) => {
+      const check = localChecks.find(({ machineId }) => machineId === machine.id)
+      const facts = check?.facts ?? null
+      return {
+        id: machine.id,
+        hostname: facts?.hostname ?? hostOf(machine),
+        memoryBytes: facts?.memoryBytes ?? null,
+        diskFreeBytes: facts?.disk?.freeBytes ?? null,
+        blocking: count(check, 'blocking'),
+        warnings: count(check, 'warning'),
+      }
+    }),
+    existing.managers,
+  )
+}
+
+const count = (check: MachineCheck | undefined, severity: Finding['severity']): number =>
+  check?.findings.filter((finding) => finding.severity === severity).length ?? 0
+
+/** Uses the recommended role for servers that the user has not configured. */
+export function plansOf(input: RoleInput): ReadonlyMap<string, MachinePlan> {
+  const { choices } = input
+  const managers = new Set(recommendationOf(input).managers)
+  return new Map(
+    choices.machines.map(({ id }) => [
+      id,
+      choices.plans[id] ?? {
+        role: managers.has(id) ? 'manager' : 'worker',
+        advertise: null,
+      },
+    ]),
+  )
+}
+
+/**
+ * Picks each server's advertise address: the user's choice, then the previous run's, then the recommendation.
+ * Servers without a known address are omitted.
+ */
+export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
+  const { choices, localChecks, nodeAddresses } = input
+  const settled = previousAddresses(input)
+  const recommended = recommendAddresses(
+    choices.machines.map(({ id }) => ({ id, addresses: factsOf(localChecks, id)?.addresses ?? [] })),
+    [...nodeAddresses, ...settled.values()],
+  )
+  return new Map(
+    choices.machines.flatMap(({ id }) => {
+      const address = choices.plans[id]?.advertise ?? settled.get(id) ?? recommended.get(id)
+      return address === undefined ? [] : [[id, address]]
+    }),
+  )
+}
+
+/**
+ * Reuses the previous run's addresses. Check results are lost on restart, and a recommendation based on a few
+ * rechecked servers could differ from the addresses already in use.
+ */
+function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
+  const kept = previous?.machines.filter(({ id }) => choices.machines.some((each) => each.id === id)) ?? []
+  return new Map(
+    kept.flatMap(({ id, address: before }) => {
+      const address = choices.plans[id]?.advertise ?? before
+      const found = factsOf(localChecks, id)?.addresses ?? []
+      const isStillAssigned = found.length === 0 || found.some((each) => each.address === address)
+      return isStillAssigned ? [[id, address]] : []
+    }),
+  )
+}
+
+const factsOf = (checks: readonly MachineCheck[], id: string): MachineCheck['facts'] =>
+  checks.find(({ machineId }) => machineId === id)?.facts ?? null
+
+/** Network settings cannot change after the swarm is created. */
+function optionsOf({ kind, choices: { options }, previous }: RunSpecInput): RunSpec['options'] {
+  if (kind !== 'new' || previous === null || previous.swarmId === null) return options
+  const { addressPools, subnetSize, dataPathPort } = previous.options
+  return { ...options, addressPools, subnetSize, dataPathPort }
+}
+
+/** Throws `setup.notReady` with the field to fix. */
+export function buildRunSpec(input: RunSpecInput): RunSpec {
+  assertReady(input)
+  const { choices, previous, startedIds } = input
+  const plans = plansOf(input)
+  const addresses = addressesOf(input)
+  const machines = choices.machines.map((machine): MachineSpec => {
+    const before = previous?.machines.find(({ id }) => id === machine.id)
+    // A server that has started joining keeps its role and address.
+    if (before !== undefined && startedIds.has(machine.id)) return before
+    const plan = plans.get(machine.id)
+    const name = factsOf(input.localChecks, machine.id)?.hostname ?? before?.name ?? hostOf(machine)
+    const address = addresses.get(machine.id)
+    if (plan === undefined || address === undefined) {
+      throw notReadyError(`${name} has no known address that the other servers can reach.`, 'checks')
+    }
+    const role = choices.plans[machine.id] === undefined && before !== undefined ? before.role : plan.role
+    return { id: machine.id, name, address, role }
+  })
+  validateAssignments(input, machines)
+  const advertised = new Map(machines.map(({ id, address }) => [id, address]))
+  const kept = previous?.first ?? null
+  const joined =
+    input.kind === 'join' && input.connectionId !== null ? { id: input.connectionId, added: false } : null
+  const first =
+    kept !== null && startedIds.has(kept) ? kept : machines.find(({ role }) => role === 'manager')?.id
+  return {
+    setupId: input.setupId,
+    kind: input.kind,
+    name: choices.name,
+    machines,
+    first: input.kind === 'new' ? (first ?? null) : null,
+    options: optionsOf(input),
+    verifyImage: choices.verifyImage,
+    mtu: findReducedMtu(input.checks, advertised) ?? previous?.mtu ?? null,
+    swarmId: previous?.swarmId ?? null,
+    managers: previous?.managers ?? [],
+    doors: previous?.doors ?? [],
+    nodeIds: previous?.nodeIds ?? {},
+    connection: previous?.connection ?? joined,
+  }
+}
+
+// The rest of this file recommends advertise addresses on a network that all servers share.
+
+type Addresses = MachineFacts['addresses']
+type Address = Addresses[number]
+interface Machine {
+  readonly id: string
+  readonly addresses: Addresses
+}
+
+/** How many leading octets two addresses must share to count as one network, narrowest network first. */
+const widths = [3, 2, 1] as const
+type Width = (typeof widths)[number]
+
+/**
+ * Returns an address by server ID. Subnet masks are rarely known, so networks are inferred from address
+ * prefixes. If the servers share no network, each uses the address of its default route.
+ * @param fixed addresses that are already advertised, for example by existing nodes. Their network is preferred.
+ */
+export function recommendAddresses(
+  machines: readonly Machine[],
+  fixed: readonly string[] = [],
+): ReadonlyMap<string, string> {
+  const input = selectIpFamily(
+    withoutDuplicateAddresses(machines.filter(({ addresses }) => addresses.length > 0)),
+    fixed,
+  )
+  const isShared = fixed.length > 0 ? () => true : createNetworkFilter(input)
+  const proximity = createProximityScore(fixed)
+  return new Map(
+    input.flatMap(({ id, addresses }) => {
+      const [best] = addresses
+        .filter(({ address }) => isShared(address))
+        .toSorted(
+          (a, b) =>
+            proximity(b.address) - proximity(a.address) ||
+            Number(isOnPublicInterface(a, addresses)) - Number(isOnPublicInterface(b, addresses)) ||
+            Number(b.defaultRoute) - Number(a.defaultRoute),
+        )
+      return best === undefined ? [] : [[id, best.address]]
+    }),
+  )
+}
+
+/** Drops addresses that several servers have, such as 10.0.2.15 on every VirtualBox VM. They are unreachable. */
+function withoutDuplicateAddresses(machines: readonly Machine[]): readonly Machine[] {
+  const owners = new Map<string, number>()
+  for (const { addresses } of machines) {
+    for (const address of new Set(addresses.map((each) => each.address))) {
+      owners.set(address, (owners.get(address) ?? 0) + 1)
+    }
+  }
+  return machines.map((machine) => {
+    const unique = machine.addresses.filter(({ address }) => owners.get(address) === 1)
+    // Keep them if the server has no other address, so that the conflict is reported.
+    return unique.length === 0 ? machine : { ...machine, addresses: unique }
+  })
+}
+
+/** Prefers IPv4, because older Docker versions do not support overlay networks over IPv6. */
+function selectIpFamily(machines: readonly Machine[], fixed: readonly string[]): readonly Machine[] {
+  for (const isInFamily of [isIpv4, isIpv6]) {
+    const filtered = machines.map((machine) => ({
+      ...machine,
+      addresses: machine.addresses.filter(({ address }) => isInFamily(address)),
+    }))
+    const coversAll = filtered.every(({ addresses }) => addresses.length > 0)
+    if (coversAll && (fixed.length === 0 || fixed.some(isInFamily))) return filtered
+  }
+  return machines
+}
+
+/** Scores an address by the prefixes it shares with all fixed addresses, so that one outlier cannot decide. */
+function createProximityScore(fixed: readonly string[]): (address: string) => number {
+  const counts = new Map<string, number>()
+  for (const network of fixed.flatMap(networksOf)) counts.set(network, (counts.get(network) ?? 0) + 1)
+  return (address) => networksOf(address).reduce((sum, network) => sum + (counts.get(network) ?? 0), 0)
+}
+
+/** Matches addresses on the network that all servers share, preferably a private one. Without one, matches all. */
+function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
+  const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
+  const kinds = [
+    // Every cloud allocates private networks from 10.0.0.0/8, so a shared first octet means nothing.
+    { among: machines.map(({ addresses }) => privateOf(addresses)), least: 2 },
+    // Routed private networks, such as 10.1.0.5 and 10.2.0.5, are better than the addresses of a VPN.
+    ...(areRouted(machines)
+      ? []
+      : [{ among: machines.map(({ addresses }) => publicOf(addresses)), least: 1 }]),
+  ]
+  // A single server has no shared network.
+  for (const { among, least: minWidth } of machines.length > 1 ? kinds : []) {
+    for (const width of widths.filter((each) => each >= minWidth)) {
+      const shared = findCommonNetwork(among, width)
+      if (shared !== null) return (address) => networkOf(address, width) === shared
+    }
+  }
+  return () => true
+}
+
+/**
+ * Guesses whether the servers' private networks are routed to each other. One organization usually allocates from
+ * one block, whereas 192.168.1.10 at home cannot reach 172.31.5.4 in a cloud.
+ */
+function areRouted(machines: readonly Machine[]): boolean {
+  const blocks = machines.map(({ addresses }) => {
+    const own = addresses.find(
+      (each) => each.defaultRoute && isPrivate(each.address) && !isOnPublicInterface(each, addresses),
+    )
+    return own === undefined ? null : networkOf(own.address, 1)
+  })
+  return !blocks.includes(null) && new Set(blocks).size === 1
+}
+
+/** If the servers share several networks, picks the one with the most default routes. */
+function findCommonNetwork(machines: readonly Addresses[], width: Width): string | null {
+  const seen = new Map<string, { machines: number; defaultRoutes: number }>()
+  for (const addresses of machines) {
+    const networks = new Map<string, boolean>()
+    for (const { address, defaultRoute } of addresses) {
+      const network = networkOf(address, width)
+      networks.set(network, (networks.get(network) ?? false) || defaultRoute)
+    }
+    for (const [network, defaultRoute] of networks) {
+      const counted = seen.get(network) ?? { machines: 0, defaultRoutes: 0 }
+      counted.machines += 1
+      counted.defaultRoutes += defaultRoute ? 1 : 0
+      seen.set(network, counted)
+    }
+  }
+  const candidates = [...seen].filter(([, counted]) => counted.machines === machines.length)
+  candidates.sort(([, a], [, b]) => b.defaultRoutes - a.defaultRoutes)
+  return candidates[0]?.[0] ?? null
+}
+
+/** Includes private addresses on a public interface only if there are no others. */
+function privateOf(addresses: Addresses): Addresses {
+  const all = addresses.filter(({ address }) => isPrivate(address))
+  const dedicated = all.filter((each) => !isOnPublicInterface(each, addresses))
+  return dedicated.length > 0 ? dedicated : all
+}
+
+/**
+ * On some clouds, a private address on the public interface is unreachable from other servers even though they
+ * all share its prefix. DigitalOcean's anchor IP is an example.
+ */
+const isOnPublicInterface = (one: Address, addresses: Addresses): boolean =>
+  one.defaultRoute &&
+  isPrivate(one.address) &&
+  addresses.some((each) => each.interface === one.interface && !isPrivate(each.address))
+
+const networksOf = (address: string): string[] => widths.map((width) => networkOf(address, width))
+
+function networkOf(address: string, width: Width): string {
+  if (isIpv4(address)) {
+    const network = address.split('.').slice(0, width).join('.')
+    // The private 172.16.0.1 must not match the public 172.105.0.1.
+    return isPrivate(address) ? `private ${network}` : network
+  }
+  // The first three or four groups identify an IPv6 site. Shorter prefixes are meaningless.
+  const groups = address.toLowerCase().split(':')
+  return `${groups.slice(0, width === 3 ? 4 : 3).join(':')}:`
+}
+
+const isIpv6 = (address: string): boolean => address.includes(':')
+const isIpv4 = (address: string): boolean => !isIpv6(address)
+const isPrivate = (address: string): boolean =>
+  /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|f[cd])/i.test(address)

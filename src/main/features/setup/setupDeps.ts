@@ -1,0 +1,52 @@
+import type { Action } from '../../../shared/actions/index.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { Log } from '../../core/deps.ts'
+import type { OpenHost } from '../../core/hosts/host.ts'
+import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { Secrets } from '../../core/store/secrets.ts'
+import type { Probes } from './probe/probes.ts'
+import type { SetupTable } from './setupTable.ts'
+
+export interface SetupDeps {
+  readonly table: SetupTable
+  readonly secrets: Secrets
+  readonly log: Log
+  readonly openHost: OpenHost
+  readonly probes: Probes
+  readonly clusters: Pick<
+    Clusters,
+    | 'all'
+    | 'connection'
+    | 'engine'
+    | 'get'
+    | 'snapshot'
+    | 'add'
+    | 'update'
+    | 'remove'
+    | 'connect'
+    | 'disconnect'
+    | 'savedAs'
+    | 'findOtherConnections'
+  >
+  readonly nodeLinks: Pick<NodeLinks, 'host' | 'remember' | 'clear' | 'forget' | 'test'>
+  readonly run: (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
+  /** How long to wait for managers to elect a leader. Defaults to 45 s. */
+  readonly electionMs?: number
+  /** How long to wait for nodes to discover each other on the overlay network. Defaults to 75 s. */
+  readonly gossipMs?: number
+  /** Distinguishes this process from others that use the same database. */
+  readonly processId: string
+  /** Maps the endpoint keys of servers that other setups are running on to the names of those setups. */
+  readonly busyEndpoints: (except: string) => ReadonlyMap<string, string>
+}
+
+/** Appends a number if another connection has taken the name in the meantime. */
+export function findUnusedName(connections: readonly Pick<Connection, 'name'>[], preferred: string): string {
+  const taken = new Set(connections.map(({ name }) => name.toLowerCase()))
+  let name = preferred
+  for (let n = 2; taken.has(name.toLowerCase()); n += 1) name = `${preferred} ${n}`
+  return name
+}

@@ -1,0 +1,46 @@
+// A deploy keeps the current replica count of an autoscaled service, regardless of the file.
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import { getPath, recordOf } from '../../../shared/util/json.ts'
+import type { StackRequests } from '../../core/compose/stackRequests.ts'
+import type { LiveService } from './liveStack.ts'
+
+/** Names or ids of services. */
+export type AutoscaledServices = ReadonlySet<string>
+
+export const isAutoscaled = (
+  scaled: AutoscaledServices,
+  { id, name }: Pick<LiveService, 'id' | 'name'>,
+): boolean => scaled.has(name) || scaled.has(id)
+
+export function withCurrentReplicas(
+  requests: StackRequests,
+  live: ReadonlyArray<Pick<LiveService, 'id' | 'name' | 'spec'>>,
+  scaled: AutoscaledServices,
+): { readonly requests: StackRequests; readonly findings: readonly PlanFinding[] } {
+  const findings: PlanFinding[] = []
+  const services = requests.services.map((service) => {
+    const existing = live.find(({ name }) => name === service.name)
+    const current = getPath(existing?.spec, 'Mode', 'Replicated', 'Replicas')
+    const requested = getPath(service.spec, 'Mode', 'Replicated', 'Replicas')
+    if (
+      existing === undefined ||
+      !isAutoscaled(scaled, existing) ||
+      typeof current !== 'number' ||
+      typeof requested !== 'number'
+    )
+      return service
+    if (current !== requested)
+      findings.push({
+        severity: 'note',
+        code: 'plan.scaledByLoad',
+        message: `${service.name} keeps its ${current} replicas because an autoscaling rule manages it.`,
+        hint: `The file specifies ${requested}. To apply that, disable the rule in Automation.`,
+        item: service.name,
+        place: null,
+      })
+    const mode = recordOf(service.spec['Mode'])
+    const replicated = { ...recordOf(mode['Replicated']), Replicas: current }
+    return { ...service, spec: { ...service.spec, Mode: { ...mode, Replicated: replicated } } }
+  })
+  return { requests: { ...requests, services }, findings }
+}

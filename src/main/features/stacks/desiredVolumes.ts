@@ -1,0 +1,62 @@
+// Lists the named volumes that services mount, with the options that Docker would create them with.
+import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import { passwordFingerprint } from '../storage/index.ts'
+import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
+
+type Options = Readonly<Record<string, string>>
+
+export interface DesiredVolume {
+  readonly name: string
+  /** The services that mount it. */
+  readonly services: readonly string[]
+  /** The driver (under `driver`) and its options, with passwords masked. Null for an external volume. */
+  readonly asked: Options | null
+  /** A fingerprint for comparing the passwords that `asked` masks. */
+  readonly passwordMark: string
+}
+
+interface NamedSpec {
+  readonly name: string
+  readonly spec: Json
+}
+
+/** Returns one entry per volume name, in mount order. */
+export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolume[] {
+  const found = new Map<string, DesiredVolume>()
+  for (const { name: service, spec } of services) {
+    for (const mount of listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))) {
+      const name = textOf(getPath(mount, 'Source'))
+      if (getPath(mount, 'Type') !== 'volume' || name === '') continue
+      const known = found.get(name)
+      const config = known === undefined || known.asked === null ? getCreateOptions(mount) : known
+      found.set(name, {
+        name,
+        services: [...new Set([...(known?.services ?? []), service])],
+        asked: config.asked,
+        passwordMark: config.passwordMark,
+      })
+    }
+  }
+  return [...found.values()]
+}
+
+/** A volume that the stack creates has the stack's label. An external volume has no options. */
+function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
+  const config = getPath(mount, 'VolumeOptions', 'DriverConfig')
+  const labels = recordOf(getPath(mount, 'VolumeOptions', 'Labels'))
+  const options = Object.fromEntries(
+    Object.entries(recordOf(getPath(config, 'Options'))).map(([key, value]) => [key, String(value)]),
+  )
+  const isOwnedByStack = config !== undefined || 'com.docker.stack.namespace' in labels
+  return {
+    asked: isOwnedByStack ? optionsWithDriver(textOf(getPath(config, 'Name')), options) : null,
+    passwordMark: passwordFingerprint(options),
+  }
+}
+
+/** Treats the driver as one more option, so that it is compared in the same way. */
+export const optionsWithDriver = (driver: string, options: Options): Record<string, string> => ({
+  driver: driver === '' ? 'local' : driver,
+  ...maskOptions(options),
+})

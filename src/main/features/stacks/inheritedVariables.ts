@@ -1,0 +1,76 @@
+// Files opened from a revision inherit its variables. The values stay in the main process, and apply unless
+// the renderer overrides them.
+import { AppError } from '../../../shared/errors.ts'
+import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
+import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
+import type { RevisionTable } from './revisionTable.ts'
+import type { VariableStore } from './stackTools.ts'
+
+export interface RevisionStores {
+  readonly revisions: Pick<RevisionTable, 'get'>
+  readonly variables: Pick<VariableStore, 'get'>
+}
+
+export interface SourceWithInheritedVariables {
+  /** Includes the revision's variables if they are still available. */
+  readonly source: StackSource
+  readonly lost: LostVariables | null
+}
+
+/** `revision` is null if the revision itself was deleted, so even the names are unknown. */
+export type LostVariables =
+  { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
+
+/** A value from the renderer takes precedence, even if empty. So does a value that has since changed in `.env`. */
+export function withInheritedVariables(
+  source: StackSource,
+  { revisions, variables }: RevisionStores,
+): SourceWithInheritedVariables {
+  const { variablesOf, withoutVariables = [], ...rest } = source
+  if (variablesOf === undefined) return { source: rest, lost: null }
+  const stored = revisions.get(variablesOf)
+  if (stored === null) return { source: rest, lost: { revision: null } }
+  const { document } = stored
+  const [previousDotEnv, currentDotEnv] = [dotEnvOf(document.source), dotEnvOf(rest)]
+  const names = document.variables.filter(
+    (name) =>
+      !withoutVariables.includes(name) &&
+      (!currentDotEnv.has(name) || currentDotEnv.get(name) === previousDotEnv.get(name)),
+  )
+  const storedValues = variables.get(stored.revision.id, document.variables)
+  const inherited = Object.entries(storedValues ?? {}).filter(([name]) => names.includes(name))
+  const missing = names.filter((name) => !Object.hasOwn(source.env, name))
+  return {
+    source: { ...rest, env: { ...Object.fromEntries(inherited), ...source.env } },
+    lost: storedValues === null ? { revision: stored.revision.number, names: missing } : null,
+  }
+}
+
+/**
+ * Runs before planning, so that a lost variable is never silently replaced by a default.
+ * Errors: `compose.invalid` if the files use a lost variable or, if the revision was deleted, any unset variable.
+ */
+export function assertNoLostVariables(
+  lost: LostVariables,
+  usedNames: ReadonlySet<string>,
+  { variables }: Pick<StackCheck, 'variables'>,
+): void {
+  const names =
+    lost.revision === null
+      ? variables.flatMap(({ name, from }) => (from === 'missing' ? [name] : []))
+      : lost.names.filter((name) => usedNames.has(name))
+  if (names.length === 0) return
+  const deploy = lost.revision === null ? 'the original deploy' : `revision ${lost.revision}`
+  throw new AppError(
+    'compose.invalid',
+    `The variables of ${deploy} are no longer available: ${names.join(', ')}.`,
+    { hint: 'Open that deploy’s files in the editor and enter the variables again.' },
+  )
+}
+
+export const markInheritedVariables = (check: StackCheck, source: StackSource): StackCheck => ({
+  ...check,
+  variables: check.variables.map((each) =>
+    each.from === 'given' && !Object.hasOwn(source.env, each.name) ? { ...each, from: 'revision' } : each,
+  ),
+})

@@ -1,0 +1,85 @@
+// Masks the values of secret variables wherever they were interpolated, such as in a command, before a plan
+// is shown or stored.
+import type { PlanField, PlanItem, StackSource } from '../../../shared/model/stack.ts'
+import { Files } from '../../core/compose/load/files.ts'
+import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
+import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
+import { MASKED_VALUE } from '../services/index.ts'
+
+/** These values reveal nothing and occur everywhere, so they are not masked. */
+const trivialValues = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i
+
+/**
+ * Covers both `.env` and `source.env`. Sorted longest first, because one value may contain another.
+ * @param sources in their stored form
+ */
+export function findSecretValues(sources: readonly StackSource[]): string[] {
+  const values = sources.flatMap((source) => {
+    const secretNames = bareNames(source)
+    return [...dotEnvOf(source), ...Object.entries(source.env)].flatMap(([name, value]) =>
+      (mayBeSecret(name, value) || secretNames.has(name)) && !trivialValues.test(value) ? [value] : [],
+    )
+  })
+  return [...new Set(values)].toSorted((a, b) => b.length - a.length)
+}
+
+/** In a stored `.env`, a name without a value marks a variable whose value is secret. */
+function bareNames(source: StackSource): ReadonlySet<string> {
+  const lines = new Files(source, null).dotEnv?.text.split('\n') ?? []
+  return new Set(lines.map((line) => line.trim().replace(/^export\s+/, '')))
+}
+
+export function maskItems(values: readonly string[], items: readonly PlanItem[]): PlanItem[] {
+  const maskOptions = (raw: Readonly<Record<string, string>>): Record<string, string> =>
+    Object.fromEntries(Object.entries(raw).map(([name, value]) => [name, maskText(values, value)]))
+  return items.map((item) => ({
+    ...item,
+    fields: maskFields(values, item.fields),
+    ...(item.volume === undefined
+      ? {}
+      : {
+          volume: {
+            asked: item.volume.asked === null ? null : maskOptions(item.volume.asked),
+            nodes: item.volume.nodes.map((node) => ({ ...node, options: maskOptions(node.options) })),
+          },
+        }),
+  }))
+}
+
+/** A field still shows as changed if only a masked value differs. */
+export function maskFields(values: readonly string[], fields: readonly PlanField[]): PlanField[] {
+  return fields.map((field) => {
+    // Always show the image, even if its name (such as `postgres`) is also used as a password.
+    if (field.name === 'image') return field
+    const [before, after] = [field.now, field.after].map((text) =>
+      text === null ? null : maskText(values, text),
+    )
+    if (before === undefined || after === undefined) return field
+    // The old value is secret too, even if Swarmdeck does not know it because the Docker CLI deployed it.
+    const now = before !== null && before === field.now && after !== field.after ? MASKED_VALUE : before
+    const isSame = now !== null && now === after && field.now !== field.after
+    return { ...field, now, after: isSame ? `${now} (another value)` : after }
+  })
+}
+
+export function maskText(values: readonly string[], text: string): string {
+  return values.reduce(
+    (masked, value) =>
+      escapedForms(value).reduce(
+        (rest, each) => rest.replaceAll(toSearchPattern(each), () => MASKED_VALUE),
+        masked,
+      ),
+    text,
+  )
+}
+
+/** A password such as `postgres` must not be masked in `/var/lib/postgresql` or `postgres-data`. */
+const toSearchPattern = (value: string): string | RegExp =>
+  /^[a-z]{1,12}$/i.test(value) ? new RegExp(`(?<!/)${value}(?![\\w-])`, 'g') : value
+
+/** The value as plain text, shell-quoted and JSON-escaped. */
+const escapedForms = (value: string): readonly string[] => [
+  value,
+  value.replaceAll("'", `'\\''`),
+  JSON.stringify(value).slice(1, -1),
+]

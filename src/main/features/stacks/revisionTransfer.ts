@@ -1,0 +1,51 @@
+// Transfers revisions to another Swarmdeck. Their variables and secret fingerprints are decrypted here and
+// encrypted again there.
+import { AppError } from '../../../shared/errors.ts'
+import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
+import { revisionDocument, type StoredRevision } from './revisionTable.ts'
+import type { StackTools } from './stackTools.ts'
+
+export type StackStores = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
+
+/** The result contains secrets. Send it only over the connection to the other Swarmdeck. */
+export const exportRevision = (
+  { revision, document }: StoredRevision,
+  { variables, marks }: StackStores,
+): TransferredRevision => ({
+  revision,
+  document,
+  variables: { ...variables.get(revision.id, document.variables) },
+  marks: { ...marks.get(revision.id) },
+})
+
+/**
+ * Appends the revisions that are newer than their stack's history, and returns how many were added. Existing
+ * revisions never change. Errors: `input.invalid`, `store.failed`.
+ * @param incoming oldest first
+ */
+export async function importRevisions(
+  { revisions, variables, marks }: StackStores,
+  swarmId: string,
+  incoming: readonly TransferredRevision[],
+): Promise<number> {
+  let count = 0
+  for (const { revision, ...rest } of incoming) {
+    const { data: document } = revisionDocument.safeParse(rest.document)
+    if (document === undefined)
+      throw new AppError(
+        'input.invalid',
+        `Revision ${revision.number} of ${revision.stack} cannot be read.`,
+        {
+          hint: 'Both machines need the same version of Swarmdeck.',
+        },
+      )
+    if (revisions.get(revision.id) !== null) continue
+    // Store the secrets first, because a rule may deploy the revision as soon as it exists.
+    await variables.save(revision.id, rest.variables)
+    await marks.save(revision.id, rest.marks)
+    const dropped = revisions.adopt(swarmId, { revision, document })
+    if (dropped !== null) count += 1
+    for (const id of dropped ?? [revision.id]) variables.forget(id)
+  }
+  return count
+}

@@ -1,0 +1,22 @@
+// Detects whether a secret changed since it was deployed. Docker never returns a secret's value, but the value
+// of an ID is immutable, so a salted digest per ID is enough. The digests are stored encrypted.
+import { createHmac, randomBytes } from 'node:crypto'
+
+/** Keyed by secret ID, or by service ID for registry credentials. */
+export type SecretFingerprints = Readonly<Record<string, string>>
+
+/** @param data in base64, as sent to Docker */
+export const createFingerprint = (data: string, salt = randomBytes(16).toString('base64url')): string =>
+  `${salt}.${createHmac('sha256', salt).update(data).digest('base64url')}`
+
+/** Returns null if the ID has no fingerprint. */
+export function matchesFingerprint(
+  fingerprints: SecretFingerprints,
+  id: string,
+  data: string,
+): boolean | null {
+  const fingerprint = fingerprints[id]
+  return fingerprint === undefined
+    ? null
+    : createFingerprint(data, fingerprint.slice(0, fingerprint.indexOf('.'))) === fingerprint
+}

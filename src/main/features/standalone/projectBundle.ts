@@ -1,0 +1,276 @@
+// Collects a Compose project's files, which are held until `compose.up` sends them to the host.
+import { statSync } from 'node:fs'
+import { join, dirname, normalize } from 'node:path/posix'
+import { AppError } from '../../../shared/errors.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
+import { parseMount } from '../../core/compose/load/mountSpec.ts'
+import { substitute } from '../../core/compose/load/template.ts'
+import type { Lookup } from '../../core/compose/load/variables.ts'
+import { contextFromFolder, readDockerfile, findBaseImages } from '../images/index.ts'
+import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
+import { modeForContent } from '../../core/platform/fileModes.ts'
+import { parseComposeRoot, findReferencedFiles } from '../stacks/index.ts'
+import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
+
+/** Archive entry that lists the paths services can write to, one per line. Not included in the file count. */
+export const mountsFile = '.swarmdeck.mounts'
+/** Archive entry that lists `keptPaths` in the same format. */
+export const keepListFile = '.swarmdeck.stays'
+
+export interface ProjectBundle {
+  readonly entries: readonly TarEntry[]
+  /** The Compose files, in merge order. */
+  readonly compose: readonly string[]
+  /** Extra variables. They may be secret, so they must only be sent over stdin. */
+  readonly env: Readonly<Record<string, string>>
+  /** Variables that the Compose files use but that have neither a default nor a provided value. */
+  readonly unset: readonly string[]
+  /**
+   * Paths that the Compose files refer to but that are not in this upload, so the host keeps its copies. It is
+   * `.` if only Compose files are sent, because that says nothing about the other files.
+   */
+  readonly keptPaths: readonly string[]
+  readonly profiles: readonly string[]
+  /** Images to pull, including the base images of builds in the folder. */
+  readonly images: readonly string[]
+  /** Relative to the project folder. They may exist only on the host, or not at all. See `Build` for `.`. */
+  readonly dockerfiles: readonly string[]
+  readonly files: number
+  readonly bytes: number
+  /** Number of files and whole folders excluded by .dockerignore. */
+  readonly ignored: number
+}
+
+/**
+ * @param folder a local folder to send for builds and relative mounts. Files in `source` take precedence.
+ * Errors: `input.invalid` for paths outside the folder, invalid variable names or an unreadable folder.
+ */
+export async function createProjectBundle(
+  source: StackSource,
+  folder: string | undefined,
+  signal: AbortSignal,
+): Promise<ProjectBundle> {
+  for (const name of Object.keys(source.env)) {
+    if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name))
+      throw new AppError('input.invalid', `${name} is not a valid variable name.`, {
+        field: 'source.env',
+      })
+  }
+  const entries = new Map<string, TarEntry>()
+  const { needed, written, images, builds } = findReferences(source)
+  let ignored = 0
+  let ignoredFiles = new Set<string>()
+  if (folder !== undefined) {
+    const folders = written.filter((path) => !isFile(join(folder, path)))
+    const kept = [...needed, ...written].filter((path) => !folders.includes(path))
+    const context = await contextFromFolder(folder, signal, { alwaysInclude: kept, except: folders })
+    ignored = context.ignored
+    for (const { dockerfile, args } of builds)
+      images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
+    for (const entry of context.entries) entries.set(entry.path, toUnpackableEntry(entry))
+    // Loading a Compose file includes its small mounts regardless of .dockerignore, so filter them here.
+    const isIgnored = (path: string): boolean =>
+      !entries.has(path) &&
+      folders.some((each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link') &&
+      isFile(join(folder, path))
+    ignoredFiles = new Set(source.files.map(({ path }) => toProjectPath(path)).filter(isIgnored))
+  }
+  for (const { path, text, encoding } of source.files) {
+    const normalized = toProjectPath(path)
+    if (ignoredFiles.has(normalized)) continue
+    const content = Buffer.from(text, encoding)
+    entries.set(normalized, memoryFile(normalized, content, modeForContent(content)))
+  }
+  const compose = source.compose.map(toProjectPath)
+  const missing = compose.find((path) => !entries.has(path))
+  if (missing !== undefined)
+    throw new AppError('input.invalid', `The file ${missing} was not provided.`, {
+      field: 'source.compose',
+    })
+  const all = [...entries.values()]
+  const sizes = all.map(({ content }) => (content.kind === 'file' ? content.size : 0))
+  const isComposeOnly = folder === undefined && all.length === compose.length
+  const dotEnvs = ['.env', normalizePath(join(dirname(compose[0] ?? ''), '.env'))]
+  const isSent = (named: string): boolean =>
+    all.some(({ path }) => path === named || path.startsWith(`${named}/`))
+  const keptPaths = isComposeOnly
+    ? ['.']
+    : [...new Set([...needed, ...written, ...dotEnvs])].filter((path) => !isSent(path))
+  return {
+    entries: [...all, listFile(mountsFile, written), listFile(keepListFile, keptPaths)],
+    keptPaths,
+    unset: loadFiles(source).variables.list.flatMap(({ name, from }) => (from === 'missing' ? [name] : [])),
+    compose,
+    env: source.env,
+    profiles: source.profiles,
+    images,
+    dockerfiles: [...new Set(builds.map(({ dockerfile }) => dockerfile))],
+    files: all.filter(({ content }) => content.kind === 'file').length,
+    bytes: sizes.reduce((sum, size) => sum + size, 0),
+    ignored,
+  }
+}
+
+/**
+ * Finds the paths and images that the Compose files refer to. Needed files are sent despite .dockerignore, which
+ * is meant for builds. Writable folders are the exception, because their contents belong to local containers.
+ */
+function findReferences(source: StackSource): {
+  needed: string[]
+  written: string[]
+  images: string[]
+  builds: Build[]
+} {
+  const { files, compose } = source
+  const { lookup } = variablesOf(source)
+  const first = dirname(compose[0] ?? '')
+  const texts = new Map(files.map(({ path, text }) => [normalize(path), text]))
+  const queue = compose.map((path) => ({ path: normalize(path), from: first }))
+  const needed = new Set<string>()
+  const written = new Set<string>()
+  const images: string[] = []
+  const builds: Build[] = []
+  for (const { path, from } of queue) {
+    needed.add(path)
+    const text = texts.get(path) ?? ''
+    const referred = findReferencedFiles(text)
+    for (const each of referred.files) needed.add(normalizePath(join(from, each)))
+    for (const each of mountsOf(text, lookup))
+      (each.isWritable ? written : needed).add(normalizePath(join(from, each.source)))
+    const pulled = findImageSources(text, lookup)
+    images.push(...pulled.images)
+    for (const each of pulled.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
+    for (const each of referred.compose) {
+      const included = normalizePath(join(from, each))
+      // Paths in an included file are relative to that file's folder.
+      if (!queue.some((other) => other.path === included))
+        queue.push({ path: included, from: dirname(included) })
+    }
+  }
+  const isInside = (path: string): boolean => path !== '.' && !/^\.\.(\/|$)/.test(path)
+  return { needed: [...needed].filter(isInside), written: [...written].filter(isInside), images, builds }
+}
+
+const listFile = (name: string, paths: readonly string[]): TarEntry =>
+  memoryFile(name, Buffer.from(paths.map((path) => (path === '.' ? '.\n' : `./${path}\n`)).join('')))
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
+
+const normalizePath = (path: string): string => normalize(path).replace(/\/$/, '')
+
+/** The manifest has one path per line, and the owner must be able to read everything that is unpacked. */
+function toUnpackableEntry(entry: TarEntry): TarEntry {
+  if (entry.path.includes('\n'))
+    throw new AppError('input.invalid', `The name of ${JSON.stringify(entry.path)} has a line break in it.`, {
+      hint: 'Rename it, or leave it out with .dockerignore.',
+      field: 'folder',
+    })
+  return { ...entry, mode: entry.mode | (entry.content.kind === 'folder' ? 0o700 : 0o400) }
+}
+
+/** Normalizes a relative path. Throws if it points outside the project folder. */
+function toProjectPath(path: string): string {
+  const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.')
+  if (path.startsWith('/') || segments.length === 0 || segments.includes('..') || /[\0\n\\]/.test(path))
+    throw new AppError('input.invalid', `The file ${path} is outside of the project’s folder.`, {
+      hint: 'Move it into the folder and refer to it by a relative path.',
+      field: 'source.files',
+    })
+  return segments.join('/')
+}
+
+interface Mount {
+  /** As written in the file, with variables substituted. */
+  readonly source: string
+  readonly isWritable: boolean
+}
+
+/** Returns relative bind mounts only. Never throws, because Compose reports invalid files itself. */
+function mountsOf(text: string, lookup: Lookup): Mount[] {
+  // On the host, PWD is the project folder.
+  const interpolate = (value: unknown): string =>
+    substitute(typeof value === 'string' || value === true ? String(value) : '', (name) =>
+      name === 'PWD' ? '.' : lookup(name),
+    ).text
+  const top = parseComposeRoot(text)
+  const volumes = Object.values(recordOf(top['services'] ?? top)).flatMap((service) =>
+    listOf(recordOf(service)['volumes']),
+  )
+  return volumes.flatMap((volume) => {
+    const { type, source, isReadOnly } = isRecord(volume)
+      ? {
+          type: volume['type'],
+          source: interpolate(volume['source']),
+          isReadOnly: /^true$/i.test(interpolate(volume['read_only'])),
+        }
+      : shortMount(interpolate(volume))
+    const isRelativeBind = type === 'bind' && source !== '' && !/^[/~]|^[A-Za-z]:|[\0\n]/.test(source)
+    return isRelativeBind ? [{ source, isWritable: !isReadOnly }] : []
+  })
+}
+
+function shortMount(text: string): { type: string; source: string; isReadOnly: boolean } {
+  const mount = parseMount(text)
+  if ('fault' in mount) return { type: '', source: '', isReadOnly: false }
+  return { type: mount.type, source: mount.source ?? '', isReadOnly: mount.read_only === true }
+}
+
+interface ImageSources {
+  readonly images: readonly string[]
+  readonly builds: readonly Build[]
+}
+
+interface Build {
+  /** Relative to the Compose file. `.` if the Dockerfile is inline or outside the project. */
+  readonly dockerfile: string
+  readonly args: Readonly<Record<string, string>>
+}
+
+/** Never throws, because Compose reports invalid files itself. */
+function findImageSources(text: string, lookup: Lookup): ImageSources {
+  const interpolate = (value: unknown): string =>
+    typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''
+  const top = parseComposeRoot(text)
+  const services = Object.values(recordOf(top['services'] ?? top)).map(recordOf)
+  return {
+    images: services.map(({ image }) => interpolate(image)).filter((image) => image !== ''),
+    builds: services.flatMap(({ build }) => {
+      if (typeof build !== 'string' && !isRecord(build)) return []
+      const {
+        context,
+        dockerfile,
+        dockerfile_inline: inline,
+        args,
+      } = typeof build === 'string' ? { context: build } : build
+      const folder = interpolate(context)
+      const rawArgs = isRecord(args)
+        ? Object.entries(args).map(([name, value]) =>
+            value === null ? name : `${name}=${interpolate(value)}`,
+          )
+        : listOf(args).map(interpolate)
+      // An argument without a value uses the variable of the same name, or else the Dockerfile's default.
+      const pairs = rawArgs.flatMap((each) => {
+        const [name = '', value = lookup(name)] = each.split(/=(.*)/s)
+        return value === undefined ? [] : [[name, value] as const]
+      })
+      return {
+        dockerfile:
+          inline !== undefined || isExternalContext(folder)
+            ? '.'
+            : join(folder, interpolate(dockerfile) || 'Dockerfile'),
+        args: Object.fromEntries(pairs),
+      }
+    }),
+  }
+}
+
+/** Matches absolute paths and repository URLs. */
+const isExternalContext = (context: string): boolean =>
+  /^(\/|[a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)

@@ -1,0 +1,120 @@
+// Passes saved registry credentials to one Compose run, in a temporary Docker config that is then deleted.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { normalizeRegistry } from '../../../shared/model/registry.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { checkCredentials } from '../registries/index.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import type { ComposeCli } from './findCompose.ts'
+
+const CHECK_TIMEOUT_MS = 10_000
+
+/** Keyed by registry, such as `docker.io`. Registries without saved credentials are omitted. */
+export function findSavedCredentials(
+  images: readonly string[],
+  getSaved: (server: string) => RegistryAuthConfig | null,
+): ReadonlyMap<string, RegistryAuthConfig> {
+  const servers = new Set(images.map((image) => normalizeRegistry(parseImage(image).registry)))
+  return new Map(
+    [...servers].flatMap((server) => {
+      const login = getSaved(server)
+      return login === null ? [] : [[server, login] as const]
+    }),
+  )
+}
+
+/**
+ * Merges the credentials into the host user's config.json. Rejected credentials are skipped, so that they do not
+ * override the host's own. The result contains secrets and must only be sent over stdin.
+ * @param log never receives secrets
+ * @returns null if no credentials remain. Throws shell errors and the signal's reason.
+ */
+export async function buildTemporaryConfig(
+  engine: Engine,
+  { shell, asRoot }: Pick<ComposeCli, 'shell' | 'asRoot'>,
+  logins: ReadonlyMap<string, RegistryAuthConfig>,
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const accepted: RegistryAuthConfig[] = []
+  await Promise.all(
+    [...logins].map(async ([server, login]) => {
+      const isRefused = await isRejected(engine, server, login, signal)
+      if (!isRefused) accepted.push(login)
+      log(
+        `The saved credentials for ${server} ${isRefused ? 'were rejected and are not used' : 'are passed to Compose'}`,
+      )
+    }),
+  )
+  if (accepted.length === 0) return null
+  const hostConfig = await shell.runOrThrow(`cat "${folder}/config.json" 2>/dev/null || :`, {
+    signal,
+    asRoot,
+  })
+  return mergeCredentials(hostConfig, accepted)
+}
+
+/** An unreachable registry does not count as a rejection, because the images may already be on the host. */
+async function isRejected(
+  engine: Engine,
+  server: string,
+  login: RegistryAuthConfig,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    await checkCredentials(
+      engine,
+      server,
+      login,
+      AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]),
+    )
+    return false
+  } catch (error) {
+    signal.throwIfAborted()
+    return error instanceof AppError && error.code === 'registry.refused'
+  }
+}
+
+const configFile = z.looseObject({
+  auths: z.record(z.string(), z.unknown()).nullish(),
+  credHelpers: z.record(z.string(), z.unknown()).nullish(),
+})
+
+function mergeCredentials(hostConfig: string, logins: readonly RegistryAuthConfig[]): string {
+  const config = readConfig(hostConfig)
+  const auths = { ...config.auths }
+  const credHelpers = { ...config.credHelpers }
+  for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
+    const auth = Buffer.from(`${username}:${password}`).toString('base64')
+    auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
+    // If a helper is configured, Docker ignores `auths` unless the registry's helper name is empty. Compose v1
+    // fails to build with an empty name, so set it only if there is a helper to override.
+    if (config['credsStore'] || credHelpers[serveraddress]) credHelpers[serveraddress] = ''
+  }
+  return JSON.stringify({ ...config, auths, credHelpers })
+}
+
+function readConfig(text: string): z.infer<typeof configFile> {
+  try {
+    return configFile.parse(JSON.parse(text))
+  } catch {
+    // The file is missing or invalid.
+    return {}
+  }
+}
+
+const folder = '${DOCKER_CONFIG:-$HOME/.docker}'
+
+/**
+ * Script lines that read a Docker config from stdin. The script must not end with `exec`, or the cleanup would
+ * not run. The rest of the user's config folder, including the Compose plugin, is symlinked.
+ */
+export const temporaryConfigLines: readonly string[] = [
+  'swarmdeck_config=$(mktemp -d) || exit 1',
+  // The signal goes to the whole process group, so the cleanup has to ignore it.
+  `trap 'trap "" HUP INT TERM; rm -rf "$swarmdeck_config"' EXIT; trap 'exit 1' HUP INT TERM`,
+  `for f in "${folder}"/*; do [ "\${f##*/}" = config.json ] || [ ! -e "$f" ] || ln -s "$f" "$swarmdeck_config"; done`,
+  '(umask 077; cat > "$swarmdeck_config/config.json") || exit 1',
+  'DOCKER_CONFIG=$swarmdeck_config; export DOCKER_CONFIG',
+]

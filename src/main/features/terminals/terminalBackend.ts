@@ -1,0 +1,200 @@
+// Terminal backends for containers and nodes. Each starts a shell with a TTY and runs helper scripts to manage it.
+import type { Duplex } from 'node:stream'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import {
+  busyScript,
+  hangUpScript,
+  programScript,
+  sizeScript,
+  getStartArgs,
+  type ShellInfo,
+} from './shellScripts.ts'
+
+export interface Pty {
+  /** Emits `silent` with true when the node stops responding, and with false when it recovers. */
+  readonly stream: Duplex
+  resize(size: TerminalSize, shell: ShellInfo): Promise<void>
+  /** The exit code, or null if it is unknown or a signal stopped the shell. Rejects with `link.lost` on a disconnect. */
+  readonly ended: Promise<number | null>
+  /** Set for a program that was started directly and sends no handshake. */
+  readonly facts?: ShellInfo
+  /** Closes the local end. The remote process may keep running. */
+  close(): void
+}
+
+export interface TerminalBackend {
+  /** @param mark a token that the shell returns in its handshake @param shell empty selects the best available shell */
+  start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
+  /** Starts a program directly, which works in images without a shell. Not supported on nodes. */
+  startProgram?(args: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<Pty>
+  /** The foreground program, or null if the shell is at its prompt. */
+  program(shell: ShellInfo, signal: AbortSignal): Promise<string | null>
+  /** Whether the shell has any foreground or background job. */
+  isBusy(shell: ShellInfo, signal: AbortSignal): Promise<boolean>
+  /** Terminates the shell and its jobs. */
+  hangUp(shell: ShellInfo, signal: AbortSignal): Promise<void>
+  /** Explains to the user what happens to the shell after a disconnect. */
+  readonly disconnectHint: string
+}
+
+export type HostProvider = (signal: AbortSignal) => Promise<Host>
+
+/** @param user empty selects the container's default user */
+export function createContainerBackend(
+  getHost: HostProvider,
+  container: string,
+  user: string,
+  name: string,
+): TerminalBackend {
+  const getEngine = async (signal: AbortSignal): Promise<Engine> => (await getHost(signal)).engine(signal)
+  const asUser = user === '' ? {} : { User: user }
+  const run = async (script: string, signal: AbortSignal): Promise<string> => {
+    const { docker } = await getEngine(signal)
+    const exec = await docker.getContainer(container).exec({
+      AttachStdout: true,
+      Cmd: ['sh', '-c', script],
+      ...asUser,
+      abortSignal: signal,
+    })
+    return readStdout(await exec.start({ abortSignal: signal }))
+  }
+  const open = async (args: readonly string[], size: TerminalSize, signal: AbortSignal) => {
+    try {
+      const engine = await getEngine(signal)
+      if (engine.hasCapacity?.() === false)
+        throw new AppError(
+          'terminal.tooMany',
+          'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
+          {
+            hint: 'Close another terminal on this node, or allow stream-local forwarding in its sshd_config, which has no such limit.',
+          },
+        )
+      const exec = await engine.docker.getContainer(container).exec({
+        AttachStdin: true,
+        AttachStdout: true,
+        AttachStderr: true,
+        Tty: true,
+        Cmd: [...args],
+        Env: ['TERM=xterm-256color'],
+        ...asUser,
+        abortSignal: signal,
+      })
+      const stream = await exec.start({ hijack: true, stdin: true, Tty: true })
+      const resize = async ({ cols, rows }: TerminalSize): Promise<void> => {
+        await exec.resize({ w: cols, h: rows })
+      }
+      // The start script also sets the size if stty is available.
+      await resize(size).catch(() => {})
+      const { id } = exec
+      return { id, stream, resize, ended: waitForExit(stream, engine, id), close: () => stream.destroy() }
+    } catch (error) {
+      throw toAppError(error, name)
+    }
+  }
+  /** The container may have no shell, so the signal is sent from the node. */
+  const hangUpFromNode = async (exec: string, signal: AbortSignal): Promise<void> => {
+    const host = await getHost(signal)
+    const execState = await inspectExec(await host.engine(signal), exec, signal)
+    if (!execState.Running || execState.Pid === 0) return
+    await (await host.shell(signal)).runOrThrow(`kill -HUP ${execState.Pid}`, { signal, asRoot: true })
+  }
+  return {
+    start: (mark, shell, size, signal) => open(['sh', ...getStartArgs(mark, shell, size)], size, signal),
+    startProgram: async (args, size, signal) => {
+      const { id, ...pty } = await open(args, size, signal)
+      const [shell = ''] = args
+      return { ...pty, facts: { pid: '', since: '', shell, user, device: '', shells: [], exec: id } }
+    },
+    program: async (shell, signal) => (await run(programScript(shell), signal)).trim() || null,
+    isBusy: async (shell, signal) =>
+      shell.exec !== undefined || (await run(busyScript(shell), signal)) !== '',
+    hangUp: async (shell, signal) => {
+      if (shell.exec === undefined) await run(hangUpScript(shell), signal)
+      else await hangUpFromNode(shell.exec, signal)
+    },
+    disconnectHint:
+      'Your commands are still running in the container, but Docker cannot reattach to them. Open a new terminal to check on them.',
+  }
+}
+
+const RESIZE_TIMEOUT_MS = 10_000
+const INSPECT_TIMEOUT_MS = 5_000
+
+/** A lost connection looks like a shell exit, so this checks with Docker: GET /exec/ID/json. */
+async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<number | null> {
+  await new Promise<void>((resolve) => {
+    for (const event of ['end', 'close', 'error']) stream.once(event, () => resolve())
+  })
+  stream.destroy()
+  const lost = (cause?: unknown): AppError =>
+    new AppError('link.lost', 'The connection to the node was lost.', { cause })
+  try {
+    const { Running: isRunning, ExitCode: code } = await inspectExec(
+      engine,
+      id,
+      AbortSignal.timeout(INSPECT_TIMEOUT_MS),
+    )
+    if (!isRunning) return code
+  } catch (error) {
+    // Docker removes an exec along with its container.
+    if (error instanceof AppError && error.code === 'engine.notFound') return null
+    throw lost(error)
+  }
+  throw lost()
+}
+
+const execRecord = z.object({
+  Running: z.boolean().catch(false),
+  ExitCode: z.number().nullable().catch(null),
+  /** In the node's PID namespace. */
+  Pid: z.number().int().catch(0),
+})
+
+export const inspectExec = async (engine: Engine, id: string, signal: AbortSignal) =>
+  execRecord.parse(
+    await engineRequest(engine, { method: 'GET', path: `/exec/${id}/json`, about: 'the terminal' }, signal),
+  )
+
+/** Extracts stdout from a multiplexed stream. Each frame has an 8-byte header with its stream and length. */
+async function readStdout(stream: AsyncIterable<unknown>): Promise<string> {
+  const pieces: Buffer[] = []
+  for await (const piece of stream) if (Buffer.isBuffer(piece)) pieces.push(piece)
+  const all = Buffer.concat(pieces)
+  let text = ''
+  for (let at = 0; at + 8 <= all.length;) {
+    const length = all.readUInt32BE(at + 4)
+    if (all[at] === 1) text += all.toString('utf8', at + 8, at + 8 + length)
+    at += 8 + length
+  }
+  return text
+}
+
+/** Opens the login shell of the connection's user on the node. */
+export function createNodeBackend(getHost: HostProvider): TerminalBackend {
+  const run = async (script: string, signal: AbortSignal): Promise<string> =>
+    (await (await getHost(signal)).shell(signal)).run(script, { signal }).then(({ stdout }) => stdout)
+  return {
+    start: async (mark, _shell, size, signal) => {
+      const host = await getHost(signal)
+      if (host.terminal === undefined)
+        throw new AppError('host.noShell', `Commands cannot be run over ${host.address}.`)
+      const args = getStartArgs(mark, 'login', size)
+      const { stream, setSize, ended, close } = await host.terminal(args, size, signal)
+      const resize: Pty['resize'] = async (next, shell) => {
+        if (setSize !== null) setSize(next)
+        else await run(sizeScript(shell, next), AbortSignal.timeout(RESIZE_TIMEOUT_MS))
+      }
+      return { stream, resize, ended, close }
+    },
+    program: async (shell, signal) => (await run(programScript(shell), signal)).trim() || null,
+    isBusy: async (shell, signal) => (await run(busyScript(shell), signal)) !== '',
+    hangUp: async (shell, signal) => void (await run(hangUpScript(shell), signal)),
+    disconnectHint: 'The SSH server stops your commands unless they were started with nohup, tmux or screen.',
+  }
+}

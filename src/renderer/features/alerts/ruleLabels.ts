@@ -1,0 +1,60 @@
+// Describes the conditions of alert rules.
+import type { AlertRule } from '../../../shared/model/alert.ts'
+
+type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
+
+/** Only the findings that count as health problems. */
+export const FINDING_LABELS: Partial<Record<Finding, string>> = {
+  quorumLost: 'the quorum is lost',
+  quorumTight: 'one more manager failure would lose the quorum',
+  managerUnreachable: 'a manager is unreachable',
+  addressGone: 'a manager’s address has changed',
+  nodeDown: 'a node is down',
+  networkBroken: 'packets between nodes are lost',
+  serviceDown: 'a service has no running tasks',
+  crashLooping: 'a service is crash looping',
+  serviceDegraded: 'a service runs too few replicas',
+  dataLeft: 'a service runs without its data',
+  dataNotInVolume: 'a database’s data is not in its volume',
+  updatePaused: 'an update stopped',
+  diskFull: 'a disk is nearly full',
+  shareHung: 'a share is not responding',
+  shareFull: 'a share is nearly full',
+  memoryFull: 'a node has no memory left',
+  memoryNearLimit: 'a service is close to its memory limit',
+  outOfMemory: 'a service ran out of memory',
+  throttled: 'a CPU limit slows a service down',
+  clockApart: 'a clock is wrong',
+  certificateEnds: 'a certificate expires soon',
+}
+export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
+
+/** For example, `A node is down, for 1 min, on node3`. */
+export function describeRule({ when, minutes, only }: AlertRule): string {
+  const duration = minutes === 0 ? '' : `, for ${minutes} min`
+  const [first = '', ...rest] = describeCondition(when)
+  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : `, on ${only.join(', ')}`}`
+}
+
+const FAILURE_LABELS = {
+  deploy: 'a stack or app could not be deployed',
+  automation: 'an automation rule or a backup failed',
+  operation: 'another operation failed',
+} as const
+
+export const selfLabels = {
+  host: 'The always-on host is unreachable',
+  heartbeat: 'The heartbeat is failing',
+  downtime: 'Swarmdeck on a server starts after an outage',
+} as const
+
+function describeCondition(when: AlertRule['when']): string {
+  if (when.kind === 'away') return 'the cluster is unreachable'
+  if (when.kind === 'self') return selfLabels[when.what]
+  if (when.kind === 'failed') return FAILURE_LABELS[when.what]
+  if (when.kind === 'finding')
+    return when.findings.map((finding) => FINDING_LABELS[finding] ?? finding).join(', or ')
+  return when.of === 'node'
+    ? `${METRIC_LABELS[when.figure]} of a node over ${when.over}%`
+    : `${METRIC_LABELS[when.figure]} of a service over ${when.over}% of its limit`
+}

@@ -1,0 +1,206 @@
+// Shows the infrastructure that all apps share: Traefik, registries, build nodes and commit polling.
+import { Button } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import { Link } from 'react-router'
+import type { App, AppCommits } from '../../../shared/model/app.ts'
+import { hasOutdatedArgs, isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
+import {
+  isInSwarmRegistry,
+  registryStack,
+  relayService,
+  findRegistryStore,
+} from '../../../shared/apps/swarmRegistry.ts'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useCluster } from '../../api/cluster.ts'
+import { serviceInspectQuery } from '../../api/queries.ts'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { formatClock, formatList, formatPlural, imageParts } from '../../ui/format.ts'
+import { Panel } from '../../ui/Panel.tsx'
+import { serviceStatus, type Status } from '../../ui/status.ts'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
+import { useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
+import classes from './AppsPage.module.css'
+import { openProxyDialog } from './ProxyDialog.tsx'
+import { openRegistryDialog } from './RegistryDialog.tsx'
+
+export interface InfrastructurePanelProps {
+  readonly apps: readonly App[]
+  readonly commits: readonly AppCommits[]
+}
+
+export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps) {
+  const { nodes } = useCluster()
+  const registries = [...new Set(apps.map(({ registry }) => registry))].filter((each) => each !== '')
+  const builders = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
+    (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
+  )
+  const unreadable = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
+  const [stalest] = unreadable.toSorted((a, b) => String(a.readAt).localeCompare(String(b.readAt)))
+  return (
+    <Panel title="App infrastructure" flush>
+      <ul className={classes.list} aria-label="App infrastructure">
+        <ProxyItem />
+        <OutdatedOptionsItem />
+        <RegistryItem apps={apps.filter(({ registry }) => registry === '')} />
+        {registries.length > 0 && (
+          <Item
+            status="ok"
+            name={formatList(registries)}
+            detail={`${formatPlural(apps.filter(({ registry }) => registry !== '').length, 'app')} pushed to external registries`}
+          />
+        )}
+        <Item
+          status="ok"
+          name={builders.length === 0 ? 'Any node can build' : `Builds run on ${formatList(builders)}`}
+          detail={
+            builders.length === 0
+              ? 'prefers the node with the build cache, then the least loaded one'
+              : 'apps without a selected build node use the least loaded one'
+          }
+        />
+        {stalest === undefined ? (
+          <Item
+            status="ok"
+            name="New commits are checked every minute"
+            detail="while Swarmdeck or its browser host is running"
+          />
+        ) : (
+          <Item
+            status="warn"
+            name={`${formatPlural(unreadable.length, 'repository', 'repositories')} could not be read`}
+            detail={`${stalest.app}: not checked since ${formatClock(stalest.readAt ?? '')}`}
+          />
+        )}
+      </ul>
+    </Panel>
+  )
+}
+
+interface ItemProps {
+  readonly status: Status
+  readonly name: ReactNode
+  readonly detail: string
+  readonly action?: ReactNode
+}
+
+const Item = ({ status, name, detail, action }: ItemProps) => (
+  <li>
+    <StatusGlyph status={status} size={14} />
+    <div>
+      <b>{name}</b>
+      <div className={classes.second}>{detail}</div>
+    </div>
+    {action}
+  </li>
+)
+
+function ProxyItem() {
+  const { connection, services, nodes, tasksByService } = useCluster()
+  const blocked = useBlocked()
+  const traefik = services.find(({ image }) => isTraefik(image))
+  const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
+  const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
+  const dialog = (label: string) => (
+    <DisabledReason reason={blocked}>
+      <Button size="xs" variant="default" onClick={() => openProxyDialog(connection.id, managers, settings)}>
+        {label}
+      </Button>
+    </DisabledReason>
+  )
+  if (traefik === undefined)
+    return (
+      <Item
+        status="idle"
+        name="Traefik is not set up"
+        detail="this reverse proxy gives apps domains and HTTPS"
+        action={dialog('Set up Traefik…')}
+      />
+    )
+  const running = (tasksByService.get(traefik.id) ?? []).filter(({ phase }) => phase === 'running')
+  const hostnames = [...new Set(running.map(({ nodeId }) => nodeId))].flatMap(
+    (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
+  )
+  const { status } = serviceStatus(traefik)
+  return (
+    <Item
+      status={status}
+      name={
+        <Link to={address.service(connection.id, traefik.name)}>
+          {traefik.name} {imageParts(traefik.image).tag}
+        </Link>
+      }
+      detail={hostnames.length === 0 ? 'not running' : `accepts requests on ${formatList(hostnames, 4)}`}
+      action={settings === null ? undefined : dialog('Settings…')}
+    />
+  )
+}
+
+/** @param apps the apps that do not use an external registry */
+function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
+  const { connection, services, nodes, tasksByService } = useCluster()
+  const blocked = useBlocked()
+  const choices = useNodeChoices('any')
+  const store = findRegistryStore(services)
+  if (store === undefined)
+    return (
+      <Item
+        status="idle"
+        name="The swarm has no registry"
+        detail="Swarmdeck copies images over SSH while it is running"
+        action={
+          <DisabledReason reason={blocked}>
+            <Button size="xs" variant="default" onClick={() => openRegistryDialog(connection.id, choices)}>
+              Set up registry…
+            </Button>
+          </DisabledReason>
+        }
+      />
+    )
+  const task = tasksByService.get(store.id)?.find(({ phase }) => phase === 'running')
+  const node = nodes.find(({ id }) => id === task?.nodeId)
+  const relay = services.find(({ name }) => name === relayService)
+  const { status } = serviceStatus(store)
+  const waiting = apps.filter(({ current }) => !isInSwarmRegistry(current)).length
+  return (
+    <Item
+      status={status === 'ok' && relay !== undefined ? serviceStatus(relay).status : status}
+      name={<Link to={address.stack(connection.id, registryStack)}>The swarm’s registry</Link>}
+      detail={
+        node === undefined
+          ? 'not running: new versions are copied over SSH'
+          : `on ${node.hostname}; ${waiting === 0 ? 'new nodes pull from it' : `${formatPlural(waiting, 'app moves', 'apps move')} there with the next deploy`}`
+      }
+    />
+  )
+}
+
+/** Offers to update Traefik's options if an older Swarmdeck release set it up. */
+function OutdatedOptionsItem() {
+  const { connection, services } = useCluster()
+  const traefik = services.find(({ labels }) => readProxySettings(labels) !== null)
+  const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
+  const { data } = useQuery({
+    ...serviceInspectQuery(useClient(), connection.id, traefik?.id ?? ''),
+    enabled: traefik !== undefined,
+  })
+  if (settings === null || data === undefined) return null
+  const args = serviceSpecRecord.parse(data).Spec?.TaskTemplate?.ContainerSpec?.Args ?? []
+  if (!hasOutdatedArgs(args, settings)) return null
+  return (
+    <Item
+      status="warn"
+      name="Traefik’s options are out of date"
+      detail="Long uploads or requests during deploys can fail"
+      action={
+        <ActionButton size="xs" action={{ kind: 'app.proxy', ...settings }}>
+          Update options…
+        </ActionButton>
+      }
+    />
+  )
+}

@@ -1,0 +1,119 @@
+// Display text and statuses for apps, commits and builds.
+import { newCommitOf, pendingCommits } from '../../../shared/apps/appRecord.ts'
+import {
+  MAX_COMMITS,
+  type App,
+  type AppBuild,
+  type AppCommits,
+  type AppSource,
+  type AppType,
+  type AppVersion,
+} from '../../../shared/model/app.ts'
+import type { Status, LabeledStatus } from '../../ui/status.ts'
+
+/** Example: `github.com/example/shop · main · web`. */
+export const formatSource = ({ url, ref, path }: AppSource): string =>
+  [
+    url
+      .replace(/^[a-z]+:\/\/(?:[^@/]*@)?/, '')
+      .replace(/^[^@/]+@/, '')
+      .replace(/\.git$/, ''),
+    ref,
+    path,
+  ]
+    .filter((part) => part !== '')
+    .join(' · ')
+
+/** Returns undefined if the service's image was changed manually. */
+export const currentVersion = ({ versions, current }: App): AppVersion | undefined =>
+  versions.find(({ image }) => image === current)
+
+/** Returns undefined if the commit has no retained image and must be built. */
+export const findBuiltVersion = ({ versions }: App, commit: string): AppVersion | undefined =>
+  versions.find((version) => commit.startsWith(version.commit))
+
+export interface CommitStatus {
+  readonly status: Status
+  readonly text: string
+  /** The first 12 characters of the deployable commit, or null if there is none. */
+  readonly commit: string | null
+  /** May be empty. */
+  readonly detail: string
+}
+
+/** Summarizes the commits that have not been deployed yet. */
+export function getCommitStatus(
+  app: App,
+  commits: AppCommits | undefined,
+  builds: readonly AppBuild[],
+  formatTime: (iso: string) => string,
+): CommitStatus {
+  if (commits === undefined) return { status: 'idle', text: 'Not checked yet', commit: null, detail: '' }
+  const newest = newCommitOf(app, commits)?.slice(0, 12) ?? null
+  const short = newest?.slice(0, 7) ?? ''
+  const { length } = pendingCommits(app, commits)
+  const pendingText =
+    length === 0
+      ? `New commit ${short}`
+      : length === 1
+        ? '1 pending commit'
+        : `${length === MAX_COMMITS ? 'Over ' : ''}${length} pending commits`
+  const failed = builds.find((each) => each.app === app.name && each.commit === newest)
+  if (failed !== undefined && failed.state !== 'deployed')
+    return { status: 'bad', text: `Deploy of ${short} failed`, commit: newest, detail: failed.detail }
+  if (commits.problem !== null) {
+    const text =
+      commits.readAt === null ? 'Not checked yet' : `Not checked since ${formatTime(commits.readAt)}`
+    return newest === null
+      ? { status: 'warn', text, commit: null, detail: commits.problem }
+      : { status: 'warn', text: pendingText, commit: newest, detail: commits.problem }
+  }
+  const skipped = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
+  // The latest commit is built, but the user switched to another version.
+  if (newest === null && skipped !== null && findBuiltVersion(app, skipped) !== currentVersion(app))
+    return {
+      status: 'idle',
+      text: `Skips ${skipped.slice(0, 7)}`,
+      commit: null,
+      detail: 'Auto-deploy skips the latest commit and waits for the next one.',
+    }
+  return newest === null
+    ? { status: 'ok', text: 'No new commit', commit: null, detail: '' }
+    : {
+        status: 'warn',
+        text: pendingText,
+        commit: newest,
+        detail:
+          skipped !== null
+            ? 'Another commit was deployed instead. Auto-deploy waits for the next new commit.'
+            : '',
+      }
+}
+
+export const typeNames: Readonly<Record<AppType, string>> = {
+  dockerfile: 'Dockerfile',
+  nodejs: 'Node.js',
+  static: 'Static site',
+  python: 'Python',
+  go: 'Go',
+  php: 'PHP',
+  java: 'Java',
+  ruby: 'Ruby',
+  rust: 'Rust',
+  dotnet: '.NET',
+  deno: 'Deno',
+}
+
+export const buildStateLabels: Readonly<Record<AppBuild['state'], LabeledStatus>> = {
+  deployed: { status: 'ok', word: 'Deployed' },
+  failed: { status: 'bad', word: 'Failed' },
+  stopped: { status: 'idle', word: 'Stopped' },
+}
+
+/** @param app undefined if the app was removed */
+export function buildStatus({ state, commit }: AppBuild, app: App | undefined): LabeledStatus {
+  if (state !== 'deployed') return buildStateLabels[state]
+  if (app !== undefined && currentVersion(app)?.commit === commit) return { status: 'ok', word: 'Live' }
+  if (app?.next?.version.commit === commit) return { status: 'busy', word: 'Switching' }
+  return { status: 'done', word: app === undefined ? 'Removed' : 'Replaced' }
+}

@@ -1,0 +1,19 @@
+// Warns that the connected manager advertises an address that it no longer has, and shows how to fix it.
+import type { LostAddress } from '../../../../shared/model/swarm.ts'
+import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
+import { CommandLine } from '../../../ui/CommandLine.tsx'
+
+export function StaleAddressNotice({ stale: { name, old, now, commands } }: { readonly stale: LostAddress }) {
+  return (
+    <AttentionNotice
+      tone="warn"
+      title={`${name} still advertises the old address ${old}, which it no longer has`}
+    >
+      <p>
+        Other nodes still use that address, so they appear down and no node can join. Give {name} the address{' '}
+        {old} again, or update the swarm to use {now}. After an update, the other nodes must leave and rejoin.
+      </p>
+      <CommandLine commands={commands} label="Commands to update the address" />
+    </AttentionNotice>
+  )
+}

@@ -1,0 +1,33 @@
+// Derives connection settings for another manager from the current connection.
+import type { Connection, DiscoveredEndpoint } from '../../../../shared/model/connection.ts'
+import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
+import { hostOf } from './advertise.ts'
+
+/** Prefills the connection form with the same login and the manager's address. */
+export function suggestManagerConnection(
+  { name, endpoint }: Connection,
+  manager: Pick<ManagerDiagnosis, 'name' | 'address'>,
+): DiscoveredEndpoint {
+  const host = hostOf(manager.address)
+  const label = manager.name === '' ? `${name} ${host}` : manager.name
+  const base = { source: 'sshConfig', name: label, address: host, savedAs: null } as const
+  if (endpoint.kind === 'ssh' || endpoint.kind === 'tls') return { ...base, endpoint: { ...endpoint, host } }
+  return {
+    ...base,
+    endpoint: {
+      kind: 'ssh',
+      host,
+      port: 22,
+      user: 'root',
+      auth: { kind: 'auto' },
+      jump: [],
+      socket: '/var/run/docker.sock',
+    },
+  }
+}
+
+export const findSavedConnection = (connections: readonly Connection[], address: string): Connection | null =>
+  connections.find(
+    ({ endpoint }) =>
+      (endpoint.kind === 'ssh' || endpoint.kind === 'tls') && endpoint.host === hostOf(address),
+  ) ?? null

@@ -1,0 +1,29 @@
+// Labels for manager states and quorum on the recovery page.
+import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
+import { formatPlural } from '../../../ui/format.ts'
+
+const labels: Readonly<Record<ManagerDiagnosis['state'], LabeledStatus>> = {
+  connected: { status: 'ok', word: 'This connection' },
+  running: { status: 'ok', word: 'Up' },
+  locked: { status: 'hold', word: 'Locked' },
+  engineDown: { status: 'bad', word: 'Docker down' },
+  partDown: { status: 'bad', word: 'Dropped out' },
+  expired: { status: 'bad', word: 'Certificate expired' },
+  otherSwarm: { status: 'warn', word: 'Not in this swarm' },
+  unreachable: { status: 'bad', word: 'Unreachable' },
+  loginRefused: { status: 'warn', word: 'Login refused' },
+  unknown: { status: 'idle', word: 'Unknown' },
+}
+
+export const getManagerStatus = (state: ManagerDiagnosis['state']): LabeledStatus => labels[state]
+
+/** True if the manager can count toward quorum. */
+export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connected' || state === 'running'
+
+/** With quorum, reports only how many managers Swarmdeck can reach, because the others may still be up. */
+export function describeQuorum({ managers, needed, up, quorum }: Recovery): string {
+  const count = `${up} of ${formatPlural(managers.length, 'manager')}`
+  if (quorum) return `The swarm has a leader. ${count} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`
+  return `${count} ${up === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed for quorum.`
+}

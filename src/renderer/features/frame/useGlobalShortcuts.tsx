@@ -1,0 +1,17 @@
+// Global shortcuts. The page handles back and forward itself, because the desktop window does not.
+import { useHotkeys } from '@mantine/hooks'
+import { useNavigate } from 'react-router'
+import { address } from '../../api/addresses.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+import { ShortcutList } from './ShortcutList.tsx'
+
+/** Back and forward are disabled in text fields, in which the same keys move the cursor by word. */
+export function useGlobalShortcuts(): void {
+  const navigate = useNavigate()
+  useHotkeys([['mod+,', () => void navigate(address.settings)]], [])
+  useHotkeys([
+    ['alt+ArrowLeft', () => void navigate(-1)],
+    ['alt+ArrowRight', () => void navigate(1)],
+    ['shift+?', () => openDialog('Keyboard', () => <ShortcutList />)],
+  ])
+}

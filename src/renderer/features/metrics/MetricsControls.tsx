@@ -1,0 +1,78 @@
+// Chart controls for the time range and the breakdown. They sit at the end of a tab row and are stored in the URL.
+import { SegmentedControl } from '@mantine/core'
+import { useSearchParams } from 'react-router'
+import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
+import classes from './MetricsPane.module.css'
+
+const rangeLabels: Readonly<Record<MetricsRange, string>> = {
+  '15m': '15 min',
+  '1h': '1 h',
+  '24h': '24 h',
+  '7d': '7 d',
+  '30d': '30 d',
+}
+const ranges = metricsRange.options.map((value) => ({ value, label: rangeLabels[value] }))
+
+export function useMetricsRange(): readonly [MetricsRange, (range: string) => void] {
+  const [search, setSearch] = useSearch()
+  const { data = '1h' } = metricsRange.safeParse(search.get('range'))
+  return [data, (range) => setSearch('range', range)]
+}
+
+export type MetricsLines = 'each' | 'sum' | 'node'
+
+/** Defaults to the total for a node, and to the breakdown for a service or stack. */
+export function useMetricsLines(
+  kind: MetricsSubject['kind'],
+): readonly [MetricsLines, (lines: string) => void] {
+  const [search, setSearch] = useSearch()
+  const lines = search.get('lines') ?? (kind === 'node' ? 'sum' : 'each')
+  const isByNode = lines === 'node' && kind === 'service'
+  return [isByNode ? 'node' : lines === 'sum' ? 'sum' : 'each', (next) => setSearch('lines', next)]
+}
+
+function useSearch(): readonly [URLSearchParams, (name: string, value: string) => void] {
+  const [search, setSearch] = useSearchParams()
+  const set = (name: string, value: string): void =>
+    setSearch(
+      (before) => {
+        const next = new URLSearchParams(before)
+        next.set(name, value)
+        return next
+      },
+      { replace: true },
+    )
+  return [search, set]
+}
+
+const totalLabels = { node: 'Whole node', service: 'Sum', stack: 'Sum' } as const
+const breakdownLabels = { node: 'Each task', service: 'Each task', stack: 'Each service' } as const
+
+export interface MetricsControlsProps {
+  readonly kind: MetricsSubject['kind']
+  /** Hides the breakdown control, such as for a single task. */
+  readonly isOneLine?: boolean
+}
+
+export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProps) {
+  const [range, setRange] = useMetricsRange()
+  const [chosen, setLines] = useMetricsLines(kind)
+  const lines = [
+    { value: 'each', label: breakdownLabels[kind] },
+    { value: 'sum', label: totalLabels[kind] },
+    ...(kind === 'service' ? [{ value: 'node', label: 'By node' }] : []),
+  ]
+  return (
+    <div className={classes.choices}>
+      {!isOneLine && (
+        <SegmentedControl
+          aria-label="Lines"
+          data={kind === 'node' ? lines.toReversed() : lines}
+          value={chosen}
+          onChange={setLines}
+        />
+      )}
+      <SegmentedControl aria-label="Time range" data={ranges} value={range} onChange={setRange} />
+    </div>
+  )
+}

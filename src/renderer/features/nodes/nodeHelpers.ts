@@ -1,0 +1,82 @@
+// Display text and action builders for nodes.
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
+import { formatPlural } from '../../ui/format.ts'
+
+/** Text for a node without tasks in the cluster state. A down node may still be running some. */
+export const formatNoTasks = ({ state }: Pick<SwarmNode, 'state'>): string =>
+  state === 'down' ? 'Tasks unknown' : 'No tasks'
+
+export const formatRole = (node: Pick<SwarmNode, 'role' | 'manager'>): 'Leader' | 'Manager' | 'Worker' =>
+  node.manager?.leader === true ? 'Leader' : node.role === 'manager' ? 'Manager' : 'Worker'
+
+const availabilityLabels: Readonly<Record<Availability, string>> = {
+  active: 'Active',
+  pause: 'Paused',
+  drain: 'Drained',
+}
+export const formatAvailability = (availability: Availability): string => availabilityLabels[availability]
+
+export const availabilityVerbs: Readonly<Record<Availability, string>> = {
+  active: 'Activate',
+  pause: 'Pause',
+  drain: 'Drain',
+}
+
+/** Uses the node id, because hostnames are not unique. */
+export const toAvailabilityAction = (node: SwarmNode, availability: Availability): ActionInput => ({
+  kind: 'node.availability',
+  node: node.id,
+  availability,
+  from: node.availability,
+})
+
+export const toDrainAction = (node: SwarmNode): ActionInput => ({
+  kind: 'node.drain',
+  node: node.id,
+  from: node.availability,
+})
+
+/** Promotes a worker, demotes a manager. */
+export const toRoleAction = (node: SwarmNode): ActionInput => ({
+  kind: 'node.role',
+  node: node.id,
+  role: node.role === 'manager' ? 'worker' : 'manager',
+  from: node.role,
+})
+
+export const toRemoveAction = (node: SwarmNode): ActionInput => ({ kind: 'node.remove', node: node.id })
+
+export function getRoleDisabledReason(nodes: readonly SwarmNode[], managers: number): string | null {
+  const [first] = nodes
+  if (nodes.length > 1) {
+    return first?.role === 'manager'
+      ? 'Demote one node at a time, because each demotion changes the quorum'
+      : 'Promote one node at a time, so that each is ready before the next'
+  }
+  return first?.role === 'manager' && managers === 1 ? 'It is the only manager' : null
+}
+
+export function getRemoveDisabledReason(
+  nodes: readonly SwarmNode[],
+  connectedNodeId: string | null,
+): string | null {
+  const connectedNode = nodes.find(({ id }) => id === connectedNodeId)
+  if (connectedNode !== undefined)
+    return `Swarmdeck is connected through ${connectedNode.hostname}. Connect to another manager to remove it`
+  return nodes.length > 1 && nodes.some(({ role }) => role === 'manager')
+    ? 'Remove managers one at a time'
+    : null
+}
+
+/** Returns entries such as `disk=ssd`, or just the key if the value is empty. */
+export const formatLabels = (labels: Readonly<Record<string, string>>): readonly string[] =>
+  Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
+
+/** For example `Reading 8 nodes, 6 responded`. */
+export function formatReadProgress(nodes: readonly NodeReadStatus[]): string {
+  const responded = nodes.filter(({ state }) => state !== 'waiting').length
+  if (nodes.length === 0) return 'Reading the nodes'
+  return `Reading ${formatPlural(nodes.length, 'node')}, ${responded} responded`
+}

@@ -1,0 +1,33 @@
+import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
+
+export interface QuorumDescription extends LabeledStatus {
+  readonly sentence: string
+}
+
+/** As in `3 of 3 managers reachable. Changes need a majority of 2, so 1 can fail.` */
+export function describeQuorum({ managers, reachable, needed }: ClusterHealth['quorum']): QuorumDescription {
+  const count = `${reachable} of ${managers} ${managers === 1 ? 'manager' : 'managers'} reachable.`
+  const spare = reachable - needed
+  if (spare < 0) {
+    const missing = needed - reachable
+    return {
+      status: 'bad',
+      word: 'Quorum lost',
+      sentence: `${count} Changes need a majority of ${needed}, so bring back ${missing === 1 ? 'one' : missing}.`,
+    }
+  }
+  if (managers === 1) {
+    return {
+      status: 'ok',
+      word: 'One manager',
+      sentence: `${count} If it fails, the swarm cannot be managed.`,
+    }
+  }
+  const tolerance = spare === 0 ? 'there is none to spare' : `${spare} can fail`
+  return {
+    status: spare === 0 ? 'warn' : 'ok',
+    word: spare === 0 ? 'Quorum at risk' : 'Quorum healthy',
+    sentence: `${count} Changes need a majority of ${needed}, so ${tolerance}.`,
+  }
+}

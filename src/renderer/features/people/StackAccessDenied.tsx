@@ -1,0 +1,25 @@
+// Replaces pages that a stack-scoped token cannot open.
+import { Button } from '@mantine/core'
+import { Link } from 'react-router'
+import type { Connection } from '../../../shared/model/connection.ts'
+import { address } from '../../api/addresses.ts'
+import { EmptyState } from '../../ui/EmptyState.tsx'
+import classes from '../frame/Frame.module.css'
+
+export function StackAccessDenied({ connection: { id, stacks = [] } }: { readonly connection: Connection }) {
+  return (
+    <div className={classes.centre}>
+      <EmptyState
+        isPage
+        title="This page requires access to the whole cluster"
+        action={
+          <Button component={Link} to={address.stacks(id)}>
+            Show your stacks
+          </Button>
+        }
+      >
+        Your token is limited to {stacks.join(', ')}. An admin can give you one for all stacks.
+      </EmptyState>
+    </div>
+  )
+}

@@ -1,0 +1,59 @@
+// Table rows, labels and available actions for secrets and configs.
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
+import { byVersion } from '../../../shared/swarm/objectVersion.ts'
+
+export interface ObjectRow {
+  readonly object: SwarmObject
+  /** All versions, including this one, newest first. */
+  readonly versions: readonly SwarmObject[]
+}
+
+/** Objects are versions of each other if they have the same kind and base name. */
+export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[] {
+  const families = new Map<string, SwarmObject[]>()
+  for (const object of objects) {
+    const key = `${object.kind} ${object.base}`
+    families.set(key, [...(families.get(key) ?? []), object])
+  }
+  for (const family of families.values()) family.sort(byVersion)
+  return objects.map((object) => ({
+    object,
+    versions: families.get(`${object.kind} ${object.base}`) ?? [object],
+  }))
+}
+
+/** For example, `newest of 3` or `older, 2 of 3`. Null if there is only one version. */
+export function formatVersion({ object, versions }: ObjectRow): string | null {
+  if (versions.length < 2) return null
+  const index = versions.indexOf(object)
+  return index === 0 ? `newest of ${versions.length}` : `older, ${index + 1} of ${versions.length}`
+}
+
+export const isUsed = ({ users }: SwarmObject): boolean => users.length > 0
+
+export const servicesOf = ({ users }: SwarmObject): readonly string[] => [
+  ...new Set(users.map(({ service }) => service)),
+]
+
+/** For example, `0444`. */
+export const formatFileMode = (mode: number | null): string =>
+  mode === null ? '' : mode.toString(8).padStart(4, '0')
+
+export function toRemoveAction(objects: readonly SwarmObject[]): ActionInput | null {
+  const names = objects.map(({ name }) => name)
+  const kinds = new Set(objects.map(({ kind }) => kind))
+  if (kinds.size !== 1) return null
+  return kinds.has('secret')
+    ? { kind: 'secret.remove', secrets: names }
+    : { kind: 'config.remove', configs: names }
+}
+
+export function getRemoveDisabledReason(objects: readonly SwarmObject[]): string | null {
+  if (new Set(objects.map(({ kind }) => kind)).size > 1) return 'Select either secrets or configs, not both'
+  const used = objects.find(isUsed)
+  return used === undefined ? null : `${used.name} is used by ${servicesOf(used).join(', ')}`
+}
+
+export const getRotateDisabledReason = ({ driver }: SwarmObject): string | null =>
+  driver === null ? null : `Its value is stored by the plugin ${driver}`

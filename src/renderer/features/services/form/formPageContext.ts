@@ -1,0 +1,50 @@
+// Page state that all sections of the service form share.
+import { createContext, useContext } from 'react'
+
+export interface FieldChange {
+  /** The previous value, formatted for display. */
+  readonly previous: string
+  readonly undo: () => void
+  /** Set if someone else changed the same setting. The user must choose one of the two values. */
+  readonly conflict: {
+    readonly theirs: string
+    readonly takeTheirs: () => void
+    readonly keepMine: () => void
+  } | null
+}
+
+export interface FormPageState {
+  /** Changes are not highlighted for a new service. */
+  readonly isNew: boolean
+  /** The text in the "Find a setting" field. */
+  readonly query: string
+  /** Keyed by field path, such as `limits.memory` or `env.LOG_LEVEL`. */
+  readonly marks: ReadonlyMap<string, FieldChange>
+  readonly invalidPaths: readonly string[]
+}
+
+export const newServicePageState: FormPageState = {
+  isNew: true,
+  query: '',
+  marks: new Map(),
+  invalidPaths: [],
+}
+export const FormPageContext = createContext<FormPageState>(newServicePageState)
+export const useFormPage = (): FormPageState => useContext(FormPageContext)
+
+/** Includes changes to nested fields. */
+export const getFieldChanges = (
+  { marks }: FormPageState,
+  field: string,
+): ReadonlyArray<readonly [path: string, mark: FieldChange]> =>
+  [...marks].filter(([path]) => isWithin(path, field))
+
+/** For example, `ports.0.target` is within `ports`. */
+export const isWithin = (path: string, field: string): boolean =>
+  path === field || path.startsWith(`${field}.`)
+
+export const matchesQuery = (query: string, ...texts: readonly string[]): boolean => {
+  const words = query.toLowerCase().split(/\s+/)
+  const text = texts.join(' ').toLowerCase()
+  return words.every((word) => text.includes(word))
+}

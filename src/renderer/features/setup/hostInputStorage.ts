@@ -1,0 +1,20 @@
+// Keeps typed server addresses in localStorage until they are added, so that they survive a reload or restart.
+
+const key = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
+
+export function loadHostInput(setupId: string): string {
+  try {
+    return localStorage.getItem(key(setupId)) ?? ''
+  } catch {
+    return ''
+  }
+}
+
+export function saveHostInput(setupId: string, text: string): void {
+  try {
+    if (text === '') localStorage.removeItem(key(setupId))
+    else localStorage.setItem(key(setupId), text)
+  } catch {
+    // Without browser storage, the input lasts only while the page is open.
+  }
+}

@@ -1,0 +1,38 @@
+// Groups a run's steps by server. Matches them to the plan by title, then by a server name in the title.
+import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
+import type { Setup } from '../../../../shared/model/setup.ts'
+
+export interface GroupedSteps {
+  readonly byMachine: ReadonlyMap<string, readonly OperationStep[]>
+  /** Steps that apply to the whole swarm. */
+  readonly others: readonly OperationStep[]
+}
+
+export function groupSteps(
+  { steps, repairs }: Pick<Setup, 'steps' | 'repairs'>,
+  names: ReadonlyMap<string, string>,
+  operation: Pick<Operation, 'steps'> | null,
+): GroupedSteps {
+  const byMachine = new Map<string, OperationStep[]>()
+  const others: OperationStep[] = []
+  // Try longer names first, so that `fra-10` is not mistaken for `fra-1`.
+  const named = [...names].toSorted(([, a], [, b]) => b.length - a.length)
+  for (const step of operation?.steps ?? []) {
+    const planned = steps.find((each) => each.title === step.title)
+    const machineId =
+      planned === undefined
+        ? (repairs.find((each) => each.title === step.title)?.machineId ??
+          named.find(([, name]) => mentions(step.title, name))?.[0] ??
+          null)
+        : planned.machineId
+    if (machineId === null) others.push(step)
+    else byMachine.set(machineId, [...(byMachine.get(machineId) ?? []), step])
+  }
+  return { byMachine, others }
+}
+
+/** Matches the name only as a whole word. */
+export const mentions = (text: string, name: string): boolean => {
+  const at = text.indexOf(name)
+  return at >= 0 && !/[\w-]/.test(text[at - 1] ?? ' ') && !/[\w-]/.test(text[at + name.length] ?? ' ')
+}

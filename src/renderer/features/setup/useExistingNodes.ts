@@ -1,0 +1,16 @@
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Setup } from '../../../shared/model/setup.ts'
+import { noObjects, type ClusterObjects } from '../../api/applyChanges.ts'
+import { useLiveCluster, useLiveValue } from '../../api/cluster.ts'
+import { liveValue, type LiveValue } from '../../api/liveValue.ts'
+
+const none = liveValue(noObjects)
+
+/** The live nodes of the target swarm, excluding those that this setup added. Empty for a new swarm. */
+export function useExistingNodes({ kind, connectionId, inside, places }: Setup): readonly SwarmNode[] {
+  const store = useLiveCluster(kind === 'join' ? (connectionId ?? '') : '')
+  const state: LiveValue<ClusterObjects> = store ?? none
+  const { nodes } = useLiveValue(state)
+  const addedNames = new Set(inside.map((id) => places[id]?.name))
+  return nodes.filter(({ hostname }) => !addedNames.has(hostname))
+}

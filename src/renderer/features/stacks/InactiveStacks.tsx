@@ -1,0 +1,79 @@
+// Lists stacks that are not running but can be deployed: the draft of a new stack, and removed stacks.
+import { Button } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { Link } from 'react-router'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { Panel } from '../../ui/Panel.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { draftKey, readDraft } from './editor/stackDraft.ts'
+import classes from './StacksPage.module.css'
+
+export interface InactiveStacksProps {
+  readonly connectionId: string
+  /** Stack names. The removed stacks are refetched when this list changes. */
+  readonly runningStacks: readonly string[]
+}
+const MAX_STACKS_SHOWN = 3
+
+export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksProps) {
+  const client = useClient()
+  const [showsAll, setShowsAll] = useState(false)
+  const { data = [] } = useQuery({
+    queryKey: ['c', connectionId, 'removedStacks', runningStacks.join()],
+    queryFn: ({ signal }) => client.stacks.removed({ connectionId }, { signal }),
+    retry: false,
+  })
+  const removed = data.filter(({ stack }) => !runningStacks.includes(stack))
+  const draft = readDraft(draftKey(connectionId, null))
+  if (draft === null && removed.length === 0) return null
+  const shown = showsAll ? removed : removed.slice(0, MAX_STACKS_SHOWN)
+  return (
+    <div className={classes.aside}>
+      <Panel title="Not running" count={removed.length + (draft === null ? 0 : 1)} flush>
+        <ul className={classes.list}>
+          {draft !== null && (
+            <li>
+              <b>{draft.name || 'New stack'}</b>
+              <span>Draft, not deployed yet</span>
+              <Button component={Link} size="xs" variant="default" to={address.newStack(connectionId)}>
+                Continue
+              </Button>
+            </li>
+          )}
+          {shown.map(({ stack, number, at, who }) => (
+            <li key={stack}>
+              <b>{stack}</b>
+              <span>
+                Removed · last deployed <RelativeTime at={at} suffix="ago" /> by {who}, as revision {number}
+              </span>
+              <Button
+                component={Link}
+                size="xs"
+                variant="subtle"
+                to={address.stackHistory(connectionId, stack)}
+              >
+                History
+              </Button>
+              <Button
+                component={Link}
+                size="xs"
+                variant="default"
+                aria-label={`Deploy ${stack} again`}
+                to={`${address.editStack(connectionId, stack)}?step=plan`}
+              >
+                Deploy again…
+              </Button>
+            </li>
+          ))}
+        </ul>
+        {shown.length < removed.length && (
+          <Button size="xs" variant="subtle" onClick={() => setShowsAll(true)}>
+            Show all {removed.length} removed stacks
+          </Button>
+        )}
+      </Panel>
+    </div>
+  )
+}

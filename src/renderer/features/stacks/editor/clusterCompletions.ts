@@ -1,0 +1,160 @@
+// Editor completions for objects that exist in the cluster.
+import { snippet, type Completion } from '@codemirror/autocomplete'
+import { isMap, isScalar, parseDocument, type Pair } from 'yaml'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Share } from '../../../../shared/model/share.ts'
+import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
+
+export interface LiveNames {
+  readonly networks: readonly string[]
+  readonly secrets: readonly string[]
+  readonly configs: readonly string[]
+  readonly volumes: readonly string[]
+  /** Without digests, most used first. */
+  readonly images: readonly string[]
+  readonly nodes: readonly Pick<SwarmNode, 'hostname' | 'labels' | 'os' | 'architecture'>[]
+  /** Saved share profiles, which can be inserted as volume options. */
+  readonly shares: readonly { readonly name: string; readonly share: Share }[]
+}
+
+export const emptyLiveNames: LiveNames = {
+  networks: [],
+  secrets: [],
+  configs: [],
+  volumes: [],
+  images: [],
+  nodes: [],
+  shares: [],
+}
+
+type Kind = 'networks' | 'secrets' | 'configs' | 'volumes'
+const kinds: readonly string[] = ['networks', 'secrets', 'configs', 'volumes'] satisfies Kind[]
+const isKind = (key: string | undefined): key is Kind => key !== undefined && kinds.includes(key)
+
+/** @param declared names that the files already declare, by section */
+export function getClusterCompletions(
+  path: readonly string[],
+  live: LiveNames,
+  declared: Readonly<Record<Kind, readonly string[]>>,
+): readonly Completion[] {
+  const [top, , key, fourth] = path
+  if (isKind(top) && key === 'name' && path.length === 3) return toCompletions(live[top], 'in the cluster')
+  if (top === 'volumes' && path.length === 2) return live.shares.map(asVolumeOptions)
+  if (top !== 'services') return []
+  if (key === 'image' && path.length === 3) return toCompletions(live.images, 'runs in the cluster')
+  if (isKind(key) && path.length === 4 && fourth === '[]')
+    return live[key]
+      .filter((name) => !declared[key].includes(name))
+      .map((name) => externalCompletion(key, name))
+  const subpath = path.slice(2).join('.')
+  if (subpath === 'deploy.placement.constraints.[]') return constraints(live.nodes)
+  if (subpath === 'deploy.placement.preferences.[].spread')
+    return toCompletions(
+      labelNames(live.nodes).map((name) => `node.labels.${name}`),
+      'node label',
+    )
+  return []
+}
+
+const toCompletions = (labels: readonly string[], detail: string): readonly Completion[] =>
+  labels.map((label) => ({ label, type: 'variable', detail, boost: 1 }))
+
+const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
+  [...new Set(nodes.flatMap((node) => Object.keys(node.labels)))].toSorted()
+
+/** Lists the constraints that match any node, with the number of matching nodes. */
+function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
+  const found = new Map<string, number>([
+    ['node.role == manager', 0],
+    ['node.role == worker', 0],
+  ])
+  const add = (text: string): unknown => found.set(text, (found.get(text) ?? 0) + 1)
+  for (const node of nodes) {
+    for (const [name, value] of Object.entries(node.labels)) add(`node.labels.${name} == ${value}`)
+    add(`node.hostname == ${node.hostname}`)
+    add(`node.platform.os == ${node.os}`)
+    add(`node.platform.arch == ${node.architecture}`)
+  }
+  return [...found].map(([label, count]) => ({
+    label,
+    type: 'enum',
+    boost: 1,
+    ...(count === 0 ? {} : { detail: count === 1 ? '1 node' : `${count} nodes` }),
+  }))
+}
+
+/** Also declares the object as external, because a stack file can reference only declared objects. */
+const externalCompletion = (kind: Kind, name: string): Completion => ({
+  label: name,
+  type: 'variable',
+  detail: 'in the cluster, declared as external',
+  apply: (view, _completion, from, to) => {
+    const insert = kind === 'volumes' ? `${name}:/` : name
+    const declaration = getExternalDeclaration(view.state.doc.toString(), kind, name)
+    view.dispatch({
+      changes: [{ from, to, insert }, ...(declaration === null ? [] : [declaration])],
+      selection: {
+        anchor:
+          from +
+          insert.length +
+          (declaration !== null && declaration.from < from ? declaration.insert.length : 0),
+      },
+      userEvent: 'input.complete',
+    })
+  },
+})
+
+/** A password stays a variable, so that the file can be shared. */
+const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completion => ({
+  label: `driver_opts of ${name}`,
+  type: 'text',
+  detail: `${share.kind} share ${share.server}`,
+  apply: snippet(
+    [
+      'driver: local',
+      'driver_opts:',
+      ...Object.entries(shareOptions(share, '$\\{SHARE_PASSWORD\\}')).map(
+        ([key, value]) => `\t${key}: "${value.replaceAll('"', '\\"')}"`,
+      ),
+    ].join('\n'),
+  ),
+})
+
+export interface Declaration {
+  /** Offset in the text. */
+  readonly from: number
+  readonly insert: string
+}
+
+/** Returns an insertion in the section's style, block or flow. Returns null if the section is not a mapping. */
+export function getExternalDeclaration(text: string, section: string, name: string): Declaration | null {
+  const newline = text.includes('\r\n') ? '\r\n' : '\n'
+  const formatEntry = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`
+  const pair = pairOf(text, section)
+  if (pair === null) {
+    const gap = text === '' || text.endsWith('\n') ? '' : newline
+    return { from: text.length, insert: `${gap}${section}:${newline}  ${formatEntry('  ')}${newline}` }
+  }
+  const { key, value } = pair
+  if (isMap(value) && value.flow === true) {
+    const from = (value.range?.[0] ?? 0) + 1
+    const insert = ` ${name}: { external: true }`
+    return { from, insert: value.items.length === 0 ? `${insert} ` : `${insert},` }
+  }
+  const first = isMap(value) ? value.items[0]?.key : undefined
+  const at = isScalar(first) ? first.range?.[0] : undefined
+  if (at !== undefined) {
+    const indent = text.slice(text.lastIndexOf('\n', at - 1) + 1, at)
+    return { from: at, insert: `${formatEntry(indent)}${newline}${indent}` }
+  }
+  if (!isScalar(value) || (value.source ?? '') !== '') return null
+  const line = /.*/.exec(text.slice(isScalar(key) ? key.range?.[1] : 0))?.[0] ?? ''
+  const end = (isScalar(key) ? (key.range?.[1] ?? 0) : 0) + line.length
+  return { from: end, insert: `${newline}  ${formatEntry('  ')}` }
+}
+
+function pairOf(text: string, section: string): Pair | null {
+  const { contents } = parseDocument(text, { schema: 'failsafe' })
+  const pairs = isMap(contents) ? contents.items : []
+  return pairs.find(({ key }) => isScalar(key) && key.value === section) ?? null
+}

@@ -1,0 +1,140 @@
+// Adds a volume declaration or mount to a Compose file. Edits lines directly to preserve comments, order and spacing.
+import { isMap, isNode, isScalar, parseDocument } from 'yaml'
+
+/** A key and the lines nested under it. */
+interface Block {
+  /** The zero-based line of the key. */
+  readonly at: number
+  readonly indent: number
+  /** The index after the last non-blank line. */
+  readonly end: number
+  /** The indentation of the children, or `indent + 2` if there are none. */
+  readonly child: number
+}
+
+const indentOf = (line: string): number => line.length - line.trimStart().length
+const isText = (line: string): boolean => line.trim() !== '' && !line.trimStart().startsWith('#')
+
+function findBlock(
+  lines: readonly string[],
+  key: string,
+  within: { readonly from: number; readonly to: number; readonly indent: number },
+): Block | null {
+  const names = new Set([`${key}:`, `"${key}":`, `'${key}':`])
+  for (let at = within.from; at < within.to; at += 1) {
+    const line = lines[at] ?? ''
+    if (
+      indentOf(line) !== within.indent ||
+      !names.has(/^\s*((?:"[^"]*"|'[^']*'|[^\s:]+):)(?=\s|$)/.exec(line)?.[1] ?? '')
+    )
+      continue
+    let end = at + 1
+    for (let next = at + 1; next < within.to; next += 1) {
+      const below = lines[next] ?? ''
+      if (!isText(below)) continue
+      // List items may have the same indentation as their parent key.
+      const isItem = indentOf(below) === within.indent && below.trimStart().startsWith('- ')
+      if (indentOf(below) <= within.indent && !isItem) break
+      end = next + 1
+    }
+    const first = lines.slice(at + 1, end).find(isText)
+    return {
+      at,
+      indent: within.indent,
+      end,
+      child: first === undefined ? within.indent + 2 : indentOf(first),
+    }
+  }
+  return null
+}
+
+const spaces = (count: number): string => ' '.repeat(count)
+const topLevel = (lines: readonly string[]) => ({ from: 0, to: lines.length, indent: 0 })
+/** Returns the text after the colon, without any comment. */
+const valueAt = (line: string): string =>
+  line
+    .replace(/^[^:]*:/, '')
+    .replace(/(?:^|\s)#.*$/, '')
+    .trim()
+const insertLines = (lines: readonly string[], at: number, more: readonly string[]): string[] => [
+  ...lines.slice(0, at),
+  ...more,
+  ...lines.slice(at),
+]
+
+/** Preserves the file's line endings. */
+function editLines(text: string, change: (lines: readonly string[]) => readonly string[]): string {
+  const ending = text.includes('\r\n') ? '\r\n' : '\n'
+  const lines = text.split(/\r?\n/)
+  while (lines.length > 0 && lines.at(-1)?.trim() === '') lines.pop()
+  return `${change(lines).join(ending)}${ending}`
+}
+
+/** Handles `volumes: { a: {} }`, which cannot take indented lines. Returns null for any other form. */
+function insertIntoFlowMapping(text: string, name: string, entry: readonly string[]): string | null {
+  const volumes = parseDocument(text).get('volumes')
+  if (!isMap(volumes) || volumes.flow !== true || volumes.items.length === 0) return null
+  const value = parseDocument(entry.join('\n') || '{}').toString({ collectionStyle: 'flow', lineWidth: 0 })
+  const declaration = `${name}: ${value.trim()}`
+  const existing = volumes.items.find(({ key }) => isScalar(key) && key.source === name)
+  const key = rangeOf((existing ?? volumes.items[0])?.key)
+  if (key === null) return null
+  const rest =
+    existing === undefined ? `, ${text.slice(key[0])}` : text.slice((rangeOf(existing.value) ?? key)[1])
+  return `${text.slice(0, key[0])}${declaration}${rest}`
+}
+
+const rangeOf = (node: unknown) => (isNode(node) ? (node.range ?? null) : null)
+
+/**
+ * Adds a top-level volume declaration, replacing any with the same name.
+ * @param entry the lines under the name, such as `driver: local`, nested with two spaces
+ */
+export const withVolume = (text: string, name: string, entry: readonly string[]): string =>
+  insertIntoFlowMapping(text, name, entry) ??
+  editLines(text, (lines) => {
+    const volumes = findBlock(lines, 'volumes', topLevel(lines))
+    const own = (indent: number): string[] => [
+      `${spaces(indent)}${name}:`,
+      ...entry.map((line) => `${spaces(indent + 2)}${line}`),
+    ]
+    if (volumes === null) return [...lines, ...(lines.length === 0 ? [] : ['']), 'volumes:', ...own(2)]
+    const { at, child, end } = volumes
+    const value = valueAt(lines[at] ?? '')
+    if (value !== '' && /^(?:\{\s*\}|null|~)$/.test(value))
+      return [...lines.slice(0, at), 'volumes:', ...own(2), ...lines.slice(at + 1)]
+    const existing = findBlock(lines, name, { from: at + 1, to: end, indent: child })
+    if (existing !== null)
+      return [...lines.slice(0, existing.at), ...own(child), ...lines.slice(existing.end)]
+    return insertLines(lines, end, own(child))
+  })
+
+/** Adds nothing if the file does not have the service. */
+export const withMount = (text: string, service: string, volume: string, target: string): string =>
+  editLines(text, (lines) => {
+    const services = findBlock(lines, 'services', topLevel(lines))
+    if (services === null) return lines
+    const own = findBlock(lines, service, { from: services.at + 1, to: services.end, indent: services.child })
+    if (own === null || valueAt(lines[own.at] ?? '') !== '') return lines
+    const mount = `${volume}:${target}`
+    const mounts = findBlock(lines, 'volumes', { from: own.at + 1, to: own.end, indent: own.child })
+    if (mounts === null)
+      return insertLines(lines, own.end, [
+        `${spaces(own.child)}volumes:`,
+        `${spaces(own.child + 2)}- ${mount}`,
+      ])
+    const line = lines[mounts.at] ?? ''
+    const flow = /^(.*:\s*\[)(.*)(\].*)$/.exec(line)
+    if (flow !== null) {
+      const [, head = '', items = '', tail = ''] = flow
+      const existingItems = items.trim() === '' ? '' : `${items.trimEnd()}, `
+      return [
+        ...lines.slice(0, mounts.at),
+        `${head}${existingItems}"${mount}"${tail}`,
+        ...lines.slice(mounts.at + 1),
+      ]
+    }
+    return valueAt(line) === ''
+      ? insertLines(lines, mounts.end, [`${spaces(mounts.child)}- ${mount}`])
+      : lines
+  })

@@ -1,0 +1,24 @@
+import type { StackRevision } from '../../../../shared/model/stack.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
+
+const outcomes: Readonly<Record<StackRevision['outcome'], LabeledStatus>> = {
+  running: { status: 'busy', word: 'In progress' },
+  converged: { status: 'ok', word: 'Done' },
+  rolledBack: { status: 'warn', word: 'Rolled back' },
+  failed: { status: 'bad', word: 'Failed' },
+  stopped: { status: 'hold', word: 'Stopped' },
+  detached: { status: 'idle', word: 'Not followed' },
+}
+export const revisionStatus = ({ outcome }: Pick<StackRevision, 'outcome'>): LabeledStatus =>
+  outcomes[outcome]
+
+/** For example, `1 created, 3 updated`. */
+export function formatRevisionCounts({ created, updated, removed }: StackRevision): string {
+  const counts = [
+    [created, 'created'],
+    [updated, 'updated'],
+    [removed, 'removed'],
+  ] as const
+  const labels = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
+  return labels.length === 0 ? 'nothing changed' : labels.join(', ')
+}

@@ -1,0 +1,195 @@
+// Labels and summaries for a plan and its items.
+import { assertNever } from '../../../../shared/errors.ts'
+import type { PlanField, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
+import { formatCount, formatPlural } from '../../../ui/format.ts'
+import type { Status } from '../../../ui/status.ts'
+
+export interface VerbLabel {
+  readonly word: string
+  readonly status: Status
+}
+
+const verbLabels: Readonly<Record<PlanItem['verb'], VerbLabel>> = {
+  create: { word: 'Create', status: 'ok' },
+  update: { word: 'Update', status: 'busy' },
+  replace: { word: 'Replace', status: 'warn' },
+  leave: { word: 'Unchanged', status: 'idle' },
+  remove: { word: 'Remove', status: 'bad' },
+}
+export const getVerbLabel = (verb: PlanItem['verb']): VerbLabel => verbLabels[verb]
+
+export const kindHeadings: readonly (readonly [PlanItem['kind'], string])[] = [
+  ['service', 'Services'],
+  ['config', 'Configs'],
+  ['secret', 'Secrets'],
+  ['network', 'Networks'],
+  ['volume', 'Volumes'],
+]
+
+/** Strips the stack's prefix. */
+export const nameInFile = (stack: string, name: string): string =>
+  name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
+
+/** A plan item may also list unchanged fields. */
+export const changedFields = (item: PlanItem): readonly PlanField[] =>
+  item.fields.filter((field) => field.now !== field.after)
+
+/** For example, `1 created, 3 updated, 1 removed`. */
+export function formatPlanCounts(plan: StackPlan): string {
+  const count = (...verbs: readonly PlanItem['verb'][]): number =>
+    plan.items.filter((item) => verbs.includes(item.verb)).length
+  const counts = [
+    [count('create'), 'created'],
+    [count('update'), 'updated'],
+    [count('replace'), 'replaced'],
+    [count('remove'), 'removed'],
+  ] as const
+  const labels = counts.filter(([n]) => n > 0).map(([n, word]) => `${formatCount(n)} ${word}`)
+  return labels.length === 0 ? 'Nothing changes' : labels.join(', ')
+}
+
+/** For example, `2 services unchanged`. Empty if everything changes. */
+export function formatUnchangedCount(plan: StackPlan): string {
+  const unchanged = plan.items.filter((item) => item.verb === 'leave')
+  const services = unchanged.filter((item) => item.kind === 'service').length
+  if (unchanged.length === 0) return ''
+  if (services === 0) {
+    const [first] = unchanged
+    const noun =
+      first !== undefined && unchanged.every((item) => item.kind === first.kind) ? first.kind : 'object'
+    return `${formatPlural(unchanged.length, noun)} unchanged`
+  }
+  return `${formatPlural(services, 'service')} unchanged`
+}
+
+/**
+ * For example, `3 services change, 14 tasks restart; 1 network is created; nothing is removed.`
+ * A blocked plan starts with its errors: `2 errors to fix first.`
+ */
+export function summarizePlan(plan: StackPlan): string {
+  const errors = plan.findings.filter(({ severity }) => severity === 'error').length
+  const change = describeChanges(plan)
+  if (!plan.blocked || errors === 0)
+    return change ?? 'Nothing changes: the cluster already matches the files.'
+  return `${formatPlural(errors, 'error')} to fix first.${change === null ? '' : ` Then: ${change}`}`
+}
+
+/** Returns null if nothing changes. */
+function describeChanges(plan: StackPlan): string | null {
+  const active = plan.items.filter((item) => item.verb !== 'leave')
+  if (active.length === 0) return null
+  const services = active.filter((item) => item.kind === 'service')
+  const clauses = [
+    describeServiceUpdates(services),
+    describeNewServices(services),
+    ...kindHeadings.flatMap(([kind]) => (kind === 'service' ? [] : describeOtherChanges(active, kind))),
+    describeRemovals(active),
+  ].filter((clause) => clause !== '')
+  const text = clauses.join('; ')
+  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`
+}
+
+const sumOfTasks = (items: readonly PlanItem[]): number => items.reduce((sum, item) => sum + item.tasks, 0)
+
+function describeServiceUpdates(services: readonly PlanItem[]): string {
+  const updated = services.filter((item) => item.verb === 'update' || item.verb === 'replace')
+  if (updated.length === 0) return ''
+  const restarted = sumOfTasks(updated.filter((item) => item.restarts))
+  const restarts =
+    restarted === 0 ? 'no task restarts' : `${formatPlural(restarted, 'task')} ${verb(restarted, 'restart')}`
+  return `${formatPlural(updated.length, 'service')} ${verb(updated.length, 'change')}, ${restarts}`
+}
+
+function describeNewServices(services: readonly PlanItem[]): string {
+  const created = services.filter((item) => item.verb === 'create')
+  if (created.length === 0) return ''
+  const started = sumOfTasks(created)
+  const starts = started === 0 ? '' : `, ${formatPlural(started, 'task')} ${verb(started, 'start')}`
+  return `${formatPlural(created.length, 'service')} ${created.length === 1 ? 'is' : 'are'} created${starts}`
+}
+
+const passives = { create: 'created', update: 'changed', replace: 'replaced' } as const
+
+function describeOtherChanges(active: readonly PlanItem[], kind: PlanItem['kind']): readonly string[] {
+  return (['create', 'update', 'replace'] as const).flatMap((verbOf) => {
+    const count = active.filter((item) => item.kind === kind && item.verb === verbOf).length
+    return count === 0
+      ? []
+      : [`${formatPlural(count, kind)} ${count === 1 ? 'is' : 'are'} ${passives[verbOf]}`]
+  })
+}
+
+function describeRemovals(active: readonly PlanItem[]): string {
+  const removed = active.filter((item) => item.verb === 'remove')
+  if (removed.length === 0) return 'nothing is removed'
+  const phrases = kindHeadings.flatMap(([kind]) => {
+    const count = removed.filter((item) => item.kind === kind).length
+    return count === 0 ? [] : [formatPlural(count, kind)]
+  })
+  return `${phrases.join(', ')} ${removed.length === 1 ? 'is' : 'are'} removed`
+}
+
+const verb = (count: number, word: string): string => (count === 1 ? `${word}s` : word)
+
+/** Shown to the right of a list item, such as `7 fields` or `1 task stops`. */
+export function formatItemSummary(item: PlanItem): string {
+  switch (item.verb) {
+    case 'update':
+    case 'replace': {
+      const count = changedFields(item).length
+      return count === 0 && item.kind === 'service'
+        ? formatPlural(item.tasks, 'task')
+        : formatPlural(count, 'field')
+    }
+    case 'create':
+      return item.kind === 'service' ? formatPlural(item.tasks, 'task') : ''
+    case 'remove':
+      return item.kind === 'service' ? `${formatPlural(item.tasks, 'task')} ${verb(item.tasks, 'stop')}` : ''
+    case 'leave':
+      return formatVolumeSummary(item)
+    default:
+      return assertNever(item.verb)
+  }
+}
+
+/** For example, `differs on node4` or `on 2 nodes`. */
+function formatVolumeSummary({ volume }: PlanItem): string {
+  const on = (state: 'there' | 'differs'): readonly string[] =>
+    volume?.nodes.flatMap((node) => (node.state === state ? [node.hostname] : [])) ?? []
+  const differ = on('differs')
+  if (differ.length > 0)
+    return `differs on ${differ.length === 1 ? differ.join('') : `${differ.length} nodes`}`
+  const present = on('there')
+  return present.length === 0
+    ? ''
+    : present.length === 1
+      ? `on ${present.join('')}`
+      : `on ${present.length} nodes`
+}
+
+/** Shown next to an item's title, such as `7 of 41 fields change; its 6 tasks restart`. */
+export function describeItem(item: PlanItem): string {
+  const { verb: change, kind } = item
+  const tasks = formatPlural(item.tasks, 'task')
+  switch (change) {
+    case 'update':
+    case 'replace': {
+      const count = changedFields(item).length
+      const fields = `${formatCount(count)} of ${formatPlural(item.fieldCount, 'field')} ${verb(count, 'change')}`
+      if (kind !== 'service') return fields
+      if (count === 0) return `no changes; ${tasks} ${verb(item.tasks, 'start')} again`
+      return `${fields}; ${item.restarts ? `its ${tasks} ${verb(item.tasks, 'restart')}` : 'no task restarts'}`
+    }
+    case 'create':
+      return kind === 'service' ? `${tasks} ${verb(item.tasks, 'start')}` : 'does not exist yet'
+    case 'remove':
+      return kind === 'service' ? `its ${tasks} ${verb(item.tasks, 'stop')}` : 'no longer in the files'
+    case 'leave':
+      if (kind === 'volume') return 'an existing volume with this name is reused unchanged'
+      return item.fieldCount === 0
+        ? 'matches the files'
+        : `${formatPlural(item.fieldCount, 'field')}, no changes`
+    default:
+      return assertNever(change)
+  }
+}

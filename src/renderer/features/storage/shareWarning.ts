@@ -1,0 +1,29 @@
+// The warning shown before an untested or failing share is saved or used.
+import type { MountOutcome, Share } from '../../../shared/model/share.ts'
+import type { ShareTestRun } from './useShareTest.ts'
+
+export const untestedWarning = 'Not tested on the nodes yet'
+
+const acceptableOutcomes: ReadonlySet<MountOutcome | null> = new Set([
+  'ok',
+  'read-only',
+  'not-writable',
+  'not-readable',
+  'not-tried',
+])
+
+/** Returns null if the form is incomplete, a test is running, or the share works on every node. */
+export function getShareWarning(
+  share: Share | null,
+  { test, testedShare, running }: Pick<ShareTestRun, 'test' | 'testedShare' | 'running'>,
+): string | null {
+  if (share === null || running) return null
+  const isSameShare = testedShare !== null && JSON.stringify(testedShare) === JSON.stringify(share)
+  if (!isSameShare || test === null || !test.ended || test.error !== null) return untestedWarning
+  const bad = test.lines
+    .filter(({ outcome }) => !acceptableOutcomes.has(outcome))
+    .map(({ hostname }) => hostname)
+  if (bad.length === 0) return null
+  if (bad.length === test.lines.length) return 'It does not work on any node'
+  return bad.length > 2 ? `It fails on ${bad.length} nodes` : `It fails on ${bad.join(' and ')}`
+}

@@ -1,0 +1,107 @@
+// Asks for a stack and a service, then opens the stack editor with the volume and its mount added.
+import { Select, TextInput } from '@mantine/core'
+import { useQueryClient } from '@tanstack/react-query'
+import { useNavigate } from 'react-router'
+import { containerPath } from '../../../shared/model/serviceSpec.ts'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useClusterSelect } from '../../api/cluster.ts'
+import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stacks/editor/draftWithVolume.ts'
+import { draftKey, saveDraft } from '../stacks/editor/stackDraft.ts'
+import classes from './Storage.module.css'
+
+/** Service names, without the stack prefix, by stack. */
+type Stacks = ReadonlyMap<string, readonly string[]>
+
+/** Returns a function that opens the dialog. */
+export function useAddToStack(connectionId: string): (volume: VolumeForFile) => void {
+  const services = useClusterSelect((state) => state.services)
+  return (volume) => {
+    const stacks = new Map<string, string[]>()
+    for (const { stack, name } of services) {
+      if (stack !== null) stacks.set(stack, [...(stacks.get(stack) ?? []), name.slice(stack.length + 1)])
+    }
+    openDialog(`Use ${volume.name} in a stack`, (control) => (
+      <AddToStackDialog connectionId={connectionId} volume={volume} stacks={stacks} control={control} />
+    ))
+  }
+}
+
+interface AddToStackDialogProps {
+  readonly connectionId: string
+  readonly volume: VolumeForFile
+  readonly stacks: Stacks
+  readonly control: DialogControl
+}
+
+const newStackValue = ''
+
+function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackDialogProps) {
+  const client = useClient()
+  const queries = useQueryClient()
+  const navigate = useNavigate()
+  const form = useFormState<{ stack: string; service: string | null; target: string }>({
+    initial: { stack: newStackValue, service: null, target: '/data' },
+  })
+  const { stack, service, target } = form.values
+  const addsMount = stack === newStackValue || service !== null
+  const path = containerPath.safeParse(target)
+  const open = async () => {
+    const mount = path.success && addsMount ? { service: service ?? '', target: path.data } : null
+    const draft =
+      stack === newStackValue
+        ? newDraftWithVolume(volume, target)
+        : await draftWithVolume({ client, queries, connectionId, stack }, volume, mount)
+    saveDraft(draftKey(connectionId, stack === newStackValue ? null : stack), draft)
+    control.close()
+    void navigate(
+      stack === newStackValue ? address.newStack(connectionId) : address.editStack(connectionId, stack),
+    )
+  }
+  return (
+    <ConfirmForm
+      onClose={control.close}
+      onConfirm={() => form.submit(open)}
+      intro="The editor opens with the volume in the stack’s file. Nothing changes until you deploy it."
+      confirm="Open the editor"
+      busy={form.isPending}
+      waiting={addsMount && !path.success}
+      error={form.failure}
+      errorTitle="The stack’s files could not be read."
+      hasField
+    >
+      <div className={classes.form}>
+        <Select
+          label="Stack"
+          data={[
+            { value: newStackValue, label: 'A new stack' },
+            ...[...stacks.keys()].sort().map((each) => ({ value: each, label: each })),
+          ]}
+          value={stack}
+          onChange={(next) => form.set({ stack: next ?? newStackValue, service: null })}
+          data-autofocus
+        />
+        {stack !== newStackValue && (
+          <Select
+            label="Mounted by"
+            placeholder="No service yet"
+            data={(stacks.get(stack) ?? []).toSorted()}
+            {...form.field('service')}
+            clearable
+          />
+        )}
+        {addsMount && (
+          <TextInput
+            label="Path in the container"
+            {...form.text('target')}
+            error={path.success ? undefined : path.error.issues[0]?.message}
+            spellCheck={false}
+          />
+        )}
+      </div>
+    </ConfirmForm>
+  )
+}

@@ -1,0 +1,31 @@
+// Sends terminal input one chunk at a time, waiting for each acknowledgment. This preserves key order on any transport
+// and applies backpressure to long pastes.
+import { MAX_INPUT_CHARS } from '../../../shared/contract/terminals.ts'
+
+export function createInputQueue(
+  send: (text: string) => Promise<unknown>,
+  onFailure: (error: unknown) => void,
+): (text: string) => void {
+  let waiting = ''
+  let isSending = false
+  const sendAll = async (): Promise<void> => {
+    isSending = true
+    try {
+      while (waiting !== '') {
+        const chunk = waiting.slice(0, MAX_INPUT_CHARS)
+        waiting = waiting.slice(chunk.length)
+        await send(chunk)
+      }
+    } catch (error) {
+      // Discard pending input. Sending it later would surprise the user.
+      waiting = ''
+      onFailure(error)
+    } finally {
+      isSending = false
+    }
+  }
+  return (text) => {
+    waiting += text
+    if (!isSending) void sendAll()
+  }
+}

@@ -1,0 +1,41 @@
+// Buffers keystrokes while a terminal is opening and replays them once it has focus. Otherwise they would trigger the
+// page's single-key shortcuts, such as restart or edit.
+import { isShortcut } from './terminalKeys.ts'
+
+/** Buffering stops if the terminal does not take focus within this time. */
+const TIMEOUT_MS = 15_000
+
+const fields = 'input, textarea, select, [contenteditable]'
+const controls: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\x7f', Tab: '\t' }
+
+let typed = ''
+let timer: ReturnType<typeof setTimeout> | undefined
+
+function bufferKey(event: KeyboardEvent): void {
+  const { key, target } = event
+  const text = key.length === 1 ? key : controls[key]
+  const isInField = target instanceof Element && target.matches(fields)
+  if (text === undefined || isShortcut(event) || isInField) return
+  event.preventDefault()
+  event.stopImmediatePropagation()
+  typed += text
+}
+
+/** Calling this again keeps the buffered keys and restarts the timeout. */
+export function startBufferingKeys(): void {
+  clearTimeout(timer)
+  timer = setTimeout(takeBufferedKeys, TIMEOUT_MS)
+  window.addEventListener('keydown', bufferKey, true)
+  // A closing search field or command palette would otherwise receive some of the keys.
+  const { activeElement } = document
+  if (activeElement instanceof HTMLElement && activeElement.matches(fields)) activeElement.blur()
+}
+
+/** Stops buffering. @returns the buffered input */
+export function takeBufferedKeys(): string {
+  clearTimeout(timer)
+  window.removeEventListener('keydown', bufferKey, true)
+  const text = typed
+  typed = ''
+  return text
+}

@@ -1,0 +1,40 @@
+// Maps the theme's color roles to an xterm theme.
+import type { ITheme } from '@xterm/xterm'
+import { roles, type Role } from '../../theme/roles.ts'
+
+/** @param isSearching xterm selects the current match, which must stay visible while the search field has focus */
+export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
+  const color = (role: Role): string => roles[role][scheme]
+  const isDark = scheme === 'dark'
+  const colors = {
+    red: color('bad'),
+    green: color('ok'),
+    yellow: color('warn'),
+    blue: color('busy'),
+    magenta: color('hold'),
+    cyan: color('accent-text'),
+  }
+  return {
+    background: color('sunken'),
+    foreground: color('text'),
+    cursor: color('accent'),
+    cursorAccent: color('sunken'),
+    selectionBackground: isDark ? '#2C6B67' : '#B4DFDB',
+    selectionInactiveBackground: color(isSearching ? 'mark-now' : 'line-strong'),
+    scrollbarSliderBackground: color('line'),
+    scrollbarSliderHoverBackground: color('line-strong'),
+    scrollbarSliderActiveBackground: color('line-strong'),
+    overviewRulerBorder: color('sunken'),
+    black: isDark ? color('line-strong') : color('text'),
+    white: isDark ? color('text') : color('text2'),
+    brightBlack: color('text3'),
+    brightWhite: color('text'),
+    ...colors,
+    brightRed: colors.red,
+    brightGreen: colors.green,
+    brightYellow: colors.yellow,
+    brightBlue: colors.blue,
+    brightMagenta: colors.magenta,
+    brightCyan: color('accent'),
+  }
+}

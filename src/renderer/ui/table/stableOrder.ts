@@ -1,0 +1,46 @@
+// Freezes the row order while the user interacts with the table, so that live updates do not move rows.
+import { useState } from 'react'
+
+interface Ids {
+  readonly has: (id: string) => boolean
+}
+
+/**
+ * Existing rows keep their position even if they no longer pass the filter. New rows are appended, and deleted rows are
+ * removed.
+ * @param shown the order on screen, or null if it is not frozen
+ * @param sorted the order after filtering and sorting
+ * @param existing all IDs that still exist
+ */
+export function stableOrder(
+  shown: readonly string[] | null,
+  sorted: readonly string[],
+  existing: Ids,
+): readonly string[] {
+  if (shown === null || isSame(shown, sorted)) return sorted
+  const retained = shown.filter((id) => existing.has(id))
+  const known = new Set(retained)
+  const joined = [...retained, ...sorted.filter((id) => !known.has(id))]
+  return isSame(joined, sorted) ? sorted : joined
+}
+
+const isSame = (a: readonly string[], b: readonly string[]): boolean =>
+  a.length === b.length && a.every((id, index) => id === b[index])
+
+/** A new `queryKey` (sort, filter or facets) always applies the sorted order. */
+export function useStableOrder(
+  sorted: readonly string[],
+  existing: Ids,
+  isInUse: boolean,
+  queryKey: string,
+): readonly string[] {
+  const [last, setLast] = useState<{ readonly queryKey: string; readonly order: readonly string[] } | null>(
+    null,
+  )
+  const retained = isInUse && last?.queryKey === queryKey ? last.order : null
+  const order = stableOrder(retained, sorted, existing)
+  const isSettled = last?.queryKey === queryKey && isSame(last.order, order)
+  // Setting state during render is React's pattern for remembering a previous value. It settles on the next render.
+  if (!isSettled) setLast({ queryKey, order })
+  return isSettled ? last.order : order
+}

@@ -1,0 +1,55 @@
+// Keeps the control in use from moving when content above it changes. The top edge of the dialog moves instead.
+import { useEffect, useRef, type RefObject } from 'react'
+
+/** The minimum distance between the dialog and the window edge. */
+const MARGIN_PX = 8
+
+/** @returns a ref for the footer, which stays in place while it is hovered */
+export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
+  const ref = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    const footer = ref.current
+    const dialog = footer?.closest<HTMLElement>('[role="dialog"]')
+    if (!footer || !dialog) return undefined
+    const topOf = (element: Element): number => element.getBoundingClientRect().top
+    let footerTop = topOf(footer)
+    /** The element that was last clicked or typed into. */
+    let anchor: { readonly element: Element; readonly top: number } | null = null
+    const setAnchor = ({ target }: Event): void => {
+      if (target instanceof Element) anchor = { element: target, top: topOf(target) }
+    }
+    let lifted = 0
+    const observer = new ResizeObserver(() => {
+      if (anchor?.element.isConnected === false) anchor = null
+      const moved = footer.matches(':hover')
+        ? topOf(footer) - footerTop
+        : anchor === null
+          ? 0
+          : topOf(anchor.element) - anchor.top
+      const scrolled = dialog.scrollTop
+      dialog.scrollTop += moved
+      const rest = moved - (dialog.scrollTop - scrolled)
+      const { top, bottom } = dialog.getBoundingClientRect()
+      const shift = Math.max(Math.min(rest, top - MARGIN_PX), bottom + MARGIN_PX - window.innerHeight)
+      if (shift !== 0) {
+        lifted += shift
+        dialog.style.translate = `0 ${-lifted}px`
+      }
+      footerTop = topOf(footer)
+      if (anchor !== null) anchor = { ...anchor, top: topOf(anchor.element) }
+    })
+    observer.observe(dialog)
+    // The form can grow inside a scrolling dialog without resizing the dialog.
+    if (footer.parentElement !== null) observer.observe(footer.parentElement)
+    dialog.addEventListener('pointerdown', setAnchor)
+    dialog.addEventListener('keydown', setAnchor)
+    return () => {
+      observer.disconnect()
+      // Other content may replace the form in the same dialog. A dialog that closes is removed as a whole.
+      dialog.style.translate = ''
+      dialog.removeEventListener('pointerdown', setAnchor)
+      dialog.removeEventListener('keydown', setAnchor)
+    }
+  }, [])
+  return ref
+}

@@ -1,0 +1,92 @@
+// A cluster's data and its backups, as shown on the Backups page.
+import { z } from 'zod'
+import { appErrorData } from '../errors.ts'
+import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
+import { backupDestination } from './backupDestination.ts'
+import { nodeReadStatus } from './volume.ts'
+
+/** Actions identify a backup by `path`, the path of its manifest at the destination. */
+export const backupSummary = backupManifest
+  .pick({
+    createdAt: true,
+    node: true,
+    bytes: true,
+    storedBytes: true,
+    encrypted: true,
+    tested: true,
+    earlierTest: true,
+    empty: true,
+  })
+  .extend({
+    destination: z.string(),
+    path: z.string(),
+    /** `legacy`: made by a version that recorded no ids. Such a backup is never deleted automatically. */
+    origin: z.enum(['rule', 'manual', 'legacy']).optional(),
+    fileProblem: fileProblem.optional(),
+    /** Empty or much smaller than an earlier backup, and the user has not accepted that. */
+    undersized: z.boolean().optional(),
+    /** The last full backup before an undersized one. Retention does not delete it. */
+    protected: z.boolean().optional(),
+  })
+export type BackupSummary = z.infer<typeof backupSummary>
+
+export const newestBackup = backupManifest
+  .pick({ kind: true, name: true, createdAt: true })
+  .extend({ dataId: z.string() })
+export type NewestBackup = z.infer<typeof newestBackup>
+
+export const dataWithBackups = clusterData.extend({
+  /** Identifies the data within its swarm. */
+  dataId: z.string(),
+  /**
+   * - `untrusted`: the last test or restore failed.
+   * - `damaged`: the file of the newest backup is missing or has the wrong size.
+   * - `undersized`: a backup was empty or much smaller than the previous one.
+   * - `outOfDate`: the newest backup is older than its rule allows.
+   * - `unreached`: the node that has the data is unreachable.
+   * - `unused`: only backups exist. The data is gone, not in use, covered by a dump, or in another swarm.
+   */
+  state: z.enum([
+    'none',
+    'untrusted',
+    'damaged',
+    'undersized',
+    'unreached',
+    'outOfDate',
+    'backedUp',
+    'excluded',
+    'unused',
+  ]),
+  /** Explains the problem in one or two sentences. Null if there is none. */
+  why: z.string().nullable(),
+  /** Null for backups of this swarm. Otherwise the other swarm's name, which may equal this cluster's name. */
+  cluster: z.string().nullable(),
+  /** The id of that other swarm, if its backups record one. */
+  otherSwarmId: z.string().optional(),
+  /** Newest first. */
+  copies: z.array(backupSummary),
+})
+export type DataWithBackups = z.infer<typeof dataWithBackups>
+
+/** The last known state. While the destination is unreachable, its last listing is used. */
+export const destinationState = backupDestination.extend({
+  seenAt: z.iso.datetime().nullable(),
+  problem: appErrorData.nullable(),
+  /** The number of backups, across all clusters. */
+  copies: z.number().int(),
+  storedBytes: z.number(),
+})
+export type DestinationState = z.infer<typeof destinationState>
+
+/** A damaged manifest is reported as the destination's problem, but the destination still works. */
+export const isAvailable = (problem: DestinationState['problem']): boolean =>
+  problem === null || problem.code === 'backup.damaged'
+
+export const backupOverview = z.object({
+  nodes: z.array(nodeReadStatus),
+  data: z.array(dataWithBackups),
+  unsupported: z.array(unsupportedMount),
+  destinations: z.array(destinationState),
+  ended: z.boolean(),
+})
+export type BackupOverview = z.infer<typeof backupOverview>

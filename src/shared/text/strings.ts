@@ -1,0 +1,5 @@
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
+export const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)
+
+export const withoutDigest = (image: string): string => image.replace(/@sha256:[0-9a-f]+$/, '')

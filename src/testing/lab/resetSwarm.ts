@@ -1,0 +1,13 @@
+// Resets the shared swarm before each lab test file, in case the previous file left it broken.
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { beforeAll } from 'vitest'
+
+const lab = process.env['SWARMDECK_LAB'] ?? ''
+
+beforeAll(() => {
+  if (lab === '') return
+  const script = join(import.meta.dirname, '../../../e2e/lab/lab.sh')
+  const output = execFileSync(script, ['whole'], { env: { ...process.env, LAB: lab }, encoding: 'utf8' })
+  process.stdout.write(output)
+}, 180_000)
