@@ -112,7 +112,10 @@ function OpenPort({
         }
         inputMode="numeric"
         value={localPort}
-        onChange={(event) => form.set({ localPort: event.currentTarget.value.trim() })}
+        onChange={(event) => {
+          form.set({ localPort: event.currentTarget.value.trim() })
+          form.setFailure(null)
+        }}
         error={isLocalPort ? form.errors['localPort'] : invalidPortMessage}
       />
     </ConfirmForm>

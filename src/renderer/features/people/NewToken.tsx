@@ -71,6 +71,10 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
           label="Name"
           description="Give each person or script its own token, so that Activity shows who did what."
           {...form.text('name')}
+          onChange={(event) => {
+            form.set({ name: event.currentTarget.value })
+            form.setFailure(null)
+          }}
           {...plainText}
           autoFocus
         />

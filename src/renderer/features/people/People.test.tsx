@@ -48,6 +48,17 @@ it('shows a new token in place of the form', async () => {
   expect(add).toHaveBeenCalledOnce()
 })
 
+it('clears the request error when the name is edited', async () => {
+  const add = () => {
+    throw new Error('The disk is full.')
+  }
+  renderCluster(<NewToken onClose={vi.fn()} />, { answers: { 'people.add': add } })
+  await userEvent.type(screen.getByLabelText('Name'), 'mia{Enter}')
+  expect(await screen.findByRole('alert')).toHaveTextContent('The disk is full.')
+  await userEvent.type(screen.getByLabelText('Name'), '2')
+  expect(screen.queryByRole('alert')).toBeNull()
+})
+
 it('lists the rules that revoking a token disables', async () => {
   const rules = [
     { id: 'r1', name: 'Nightly backup', connectionId: 'c1' },
