@@ -7,6 +7,8 @@ export interface ListPageProps<Row extends object>
   readonly title: string
   /** Names the table and its saved column choice. Defaults to the title. */
   readonly label?: string
+  /** Changing it remounts only the table, for example to apply new column defaults. */
+  readonly tableKey?: string
   readonly className?: string | undefined
   /** Shown below the table. */
   readonly children?: ReactNode
@@ -14,11 +16,11 @@ export interface ListPageProps<Row extends object>
 
 /** A page with one large table. Search, filters, sorting and selection are stored in the URL. */
 export function ListPage<Row extends object>(props: ListPageProps<Row>) {
-  const { error = null, errorTitle, onRetry, loading = null, className, children, ...table } = props
+  const { error = null, errorTitle, onRetry, loading = null, tableKey, className, children, ...table } = props
   return (
     <Page className={className}>
       <LoadError error={error} errorTitle={errorTitle} onRetry={onRetry} />
-      <DataTable label={table.title} {...table} loading={error === null ? loading : null} />
+      <DataTable key={tableKey} label={table.title} {...table} loading={error === null ? loading : null} />
       {children}
     </Page>
   )

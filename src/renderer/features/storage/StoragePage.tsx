@@ -75,7 +75,7 @@ export function StoragePage() {
   const isInitialLoad = reading === null || (!reading.ended && reading.volumes.length === 0)
   return (
     <ListPage
-      key={sizes ? 'sized' : 'plain'}
+      tableKey={sizes ? 'sized' : 'plain'}
       label="Volumes"
       title="Storage"
       tabs={hasClusterAccess && <StorageTabs />}
