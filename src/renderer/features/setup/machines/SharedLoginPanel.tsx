@@ -5,7 +5,8 @@ import { sharedLogin, type SharedLogin } from '../../../../shared/model/setup.ts
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import type { FieldErrors } from '../../../ui/form/validation.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { Validated } from '../../../ui/form/validation.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
@@ -13,7 +14,6 @@ import { HopFields } from '../../connections/HopFields.tsx'
 import { JumpFields } from '../../connections/JumpFields.tsx'
 import { fieldOf, readForm, emptyForm, formOf, type HopForm } from '../../connections/connectionForm.ts'
 import { describeSecretStorage } from '../../connections/secretStorageNote.ts'
-import { useAsyncRequest } from '../useAsyncRequest.ts'
 import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
 import { useSetup } from '../setupContext.ts'
 import classes from '../Setup.module.css'
@@ -22,38 +22,35 @@ export function SharedLoginPanel() {
   const { setup, change, waitForSave } = useSetup()
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
-  const saveRequest = useAsyncRequest()
   const { shared, machines } = setup.choices
-  const [form, setForm] = useState<SharedLoginForm>(() => sharedForm(shared))
-  const [errors, setErrors] = useState<FieldErrors>({})
+  const form = useFormState({ initial: sharedForm(shared), validate: (each) => readShared(each, shared) })
+  const { values, errors } = form
   // Adding the first servers can change the shared user, so keep the field in sync.
   const [user, setUser] = useState(shared.user)
   if (user !== shared.user) {
     setUser(shared.user)
-    if (form.login.user.trim() !== shared.user)
-      setForm({ ...form, login: { ...form.login, user: shared.user } })
+    if (values.login.user.trim() !== shared.user) form.set({ login: { ...values.login, user: shared.user } })
   }
   const [isSaved, setSaved] = useState(false)
   const sharing = machines.filter((each) => each.way.kind === 'shared')
   const missing = sharing.filter((each) => setup.secretsMissing.includes(each.id)).length
-  const hops = [form.login, ...form.jump]
+  const hops = [values.login, ...values.jump]
   // Whether a key needs a passphrase is unknown until it is used, so do not claim that one is saved.
   const isKnown =
     isSaved || (sharing.length > 0 && missing === 0 && hops.some((hop) => hop.auth === 'password'))
   const hasSecret = hops.some((hop) => hop.auth === 'key' || hop.auth === 'password')
 
-  const edit = (next: SharedLoginForm) => {
-    setForm(next)
-    const result = readShared(next, shared)
-    setErrors('errors' in result ? result.errors : {})
-    if ('shared' in result && JSON.stringify(result.shared) !== JSON.stringify(shared)) change(result)
+  const edit = (changes: Partial<SharedLoginForm>) => {
+    form.set(changes)
+    const { data } = readShared({ ...values, ...changes }, shared)
+    if (data !== undefined && JSON.stringify(data) !== JSON.stringify(shared)) change({ shared: data })
   }
   /** Called on blur and on Enter. */
   const submitSecrets = () => {
-    const secrets = typedSecrets(form)
-    if (secrets.length === 0 || 'errors' in readShared(form, shared)) return
-    setForm(clearSecrets(form))
-    void saveRequest.run(async () => {
+    const secrets = typedSecrets(values)
+    if (secrets.length === 0 || !form.isValid) return
+    form.set(clearSecrets(values))
+    form.submit(async () => {
       await waitForSave()
       for (const { hop, secret } of secrets) {
         await client.setup.provideSecret({ id: setup.id, machineId: null, hop, secret })
@@ -78,16 +75,16 @@ export function SharedLoginPanel() {
         noValidate
       >
         <HopFields
-          hop={form.login}
-          onChange={(login) => edit({ ...form, login })}
+          hop={values.login}
+          onChange={(login) => edit({ login })}
           errors={errors}
           path="target"
           secretKnown={isKnown}
           withHost={false}
         />
         <JumpFields
-          jump={form.jump}
-          onChange={(jump) => edit({ ...form, jump })}
+          jump={values.jump}
+          onChange={(jump) => edit({ jump })}
           errors={errors}
           secretKnown={isKnown}
         />
@@ -102,8 +99,8 @@ export function SharedLoginPanel() {
             )}
           </div>
         )}
-        {saveRequest.error !== null && (
-          <ErrorNotice error={saveRequest.error} title="The password could not be saved." />
+        {form.failure !== null && (
+          <ErrorNotice error={form.failure} title="The password could not be saved." />
         )}
         <p className={typography.note}>
           Used for every server without its own login. Installing Docker and changing firewall rules requires
@@ -146,10 +143,7 @@ function sharedForm(shared: SharedLogin): SharedLoginForm {
 }
 
 /** Omits secrets, which are submitted separately. */
-function readShared(
-  { login, jump }: SharedLoginForm,
-  current: SharedLogin,
-): { readonly shared: SharedLogin } | { readonly errors: FieldErrors } {
+function readShared({ login, jump }: SharedLoginForm, current: SharedLogin): Validated<SharedLogin> {
   const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
   const result = readForm(
     {
@@ -162,7 +156,7 @@ function readShared(
   )
   if ('errors' in result) return result
   const parsed = sharedLogin.safeParse(result.draft.endpoint)
-  if (parsed.success) return { shared: parsed.data }
+  if (parsed.success) return { data: parsed.data }
   const issue = parsed.error.issues[0]
   return {
     errors: { [fieldOf('ssh', ['endpoint', ...(issue?.path.map(String) ?? [])])]: issue?.message ?? '' },
