@@ -39,7 +39,7 @@ const withoutUnusedDockerodeModules = {
   },
 }
 
-/** The shell uses it as the window icon on Linux. */
+/** Emits the window icon that the desktop app uses on Linux. */
 const windowIcon: Plugin = {
   name: 'window-icon',
   generateBundle() {
@@ -63,7 +63,7 @@ export const renderer = {
     emptyOutDir: true,
     rollupOptions: {
       input: fromRoot('src/renderer/index.html'),
-      // Everything that the first page needs is one file instead of 50: each request occupies the main process during startup.
+      // Bundle the startup code into one file instead of 50, because each request keeps the main process busy.
       output: { codeSplitting: { groups: [{ name: 'startup', tags: ['$initial' as const] }] } },
     },
   },

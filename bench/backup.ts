@@ -161,7 +161,7 @@ function sshMethod(name: string, command: string, lab: BenchLab, parent: string)
     name,
     folder,
     isApp: false,
-    // Like Swarmdeck, it waits until the file is on the disk.
+    // Sync the file to disk, because Swarmdeck does too.
     backUp: async () =>
       void (await promisify(execFile)('sh', ['-ec', `${ssh} ${command} >data.tar.zst; sync data.tar.zst`], {
         cwd: folder,

@@ -24,7 +24,7 @@ const NODE_COUNT = 10
 const SERVICE_COUNT = 100
 /** Long enough for the histories with limited retention to fill up. */
 const WARM_UP_HOURS = 4
-/** Swarm and the cluster state keep five tasks per slot. This many services reach that limit in the warm-up. */
+/** Swarm keeps five tasks per slot. Updating only a few services fills that history during the warm-up. */
 const UPDATED_SERVICE_COUNT = 8
 
 /** @param rounds hours after the warm-up (default 8) */

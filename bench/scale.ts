@@ -15,7 +15,10 @@ import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } f
 import { simulateViewer } from './helpers/simulateViewer.ts'
 import { getResourceUsage } from './helpers/appProcess.ts'
 
-/** The wait after the first sync, and the measured period, which spans two metrics polls of the largest swarm. */
+/**
+ * SETTLE_MS is the wait after the first sync. The measurement then covers two metrics polls of the largest
+ * swarm.
+ */
 const SETTLE_MS = 30_000
 const MEASURE_MS = 125_000
 const run = promisify(execFile)

@@ -10,7 +10,7 @@ import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 
-/** Memory is measured this long after the paint, when the work that the start has triggered is done. */
+/** The delay between the first paint and measuring memory, so that startup work can finish. */
 const SETTLE_MS = 5000
 const START_TIMEOUT_MS = 60_000
 /** The unit of the times in /proc/PID/stat. */
@@ -42,7 +42,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     })
     const empty = program(join(scripts, 'emptyWindow.cjs'))
     const swarmdeck = program(session.appDir, '--demo')
-    // Unmeasured, so that neither program pays for reading Electron from the disk.
+    // A warm-up run loads Electron into the disk cache.
     await withProfile(session, (folders) => measureStart(session, swarmdeck, folders))
     for (let round = 0; round < rounds; round += 1) {
       for (const each of [empty, swarmdeck]) {

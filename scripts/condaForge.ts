@@ -17,7 +17,7 @@ export interface CondaPackage {
   readonly version: string
   /** The folder to keep, relative to the package's root. */
   readonly folder: string
-  /** Changes the kept folder before it enters the cache. */
+  /** Modifies `folder` before it is cached. */
   readonly prepare?: (folder: string) => void
 }
 

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type ProcessResult, run } from './processes.ts'
 
-/** Each package with the programs or shared libraries that show it is installed. One of them is enough, from any source. */
+/** Maps each package to its programs or shared libraries. The package counts as installed if any of them exists. */
 export type RequiredPackages = Readonly<Record<string, readonly string[]>>
 
 export const labPackages: RequiredPackages = {

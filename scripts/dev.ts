@@ -71,7 +71,7 @@ createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   else void printUrl()
 })
 
-/** The host's redirect gives the start page. */
+/** Prints the URL of the start page, which is read from the host's redirect. */
 async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
   const route = headers.get('location') ?? '/'

@@ -54,7 +54,7 @@ const vitestReport = z
     ),
   })
   .transform((report): Report => {
-    // A file that does not load has no tests that could fail.
+    // Count files that fail to load separately, because they report no failed tests.
     const unloaded = report.testResults.filter(
       ({ status, assertionResults }) =>
         status === 'failed' && assertionResults.every((test) => test.status !== 'failed'),

@@ -28,7 +28,7 @@ const files = filesTagged('core').filter((file) => !isSpec(file))
 const core = useLab
   ? part('lab', () => onLab((env) => vitest('lab', ['lab'], { env, files, tag: 'core', grep })))
   : Promise.resolve()
-// The longest part starts first. It often waits for programs that it started, and the other parts use that time.
+// Start the unit tests first, because they take longest. Other parts run while they wait for child processes.
 const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
   // Each additional checker repeats much of the work: the default of four takes twice the CPU time.

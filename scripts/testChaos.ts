@@ -22,7 +22,7 @@ import { root } from './nodeVersion.mjs'
 import { stopAll } from './processes.ts'
 import { formatSummary } from './reports.ts'
 
-/** The limit for the setup and for each step. Their own timeouts normally end them much earlier. */
+/** A fallback timeout for the setup and for each step, in case their own shorter timeouts do not fire. */
 const HANG_TIMEOUT_MS = 20 * 60_000
 
 const options = readOptions()

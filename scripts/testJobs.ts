@@ -37,7 +37,7 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
   }
   return {
     name,
-    // A line of test takes about a second. Tests that start labs or databases take longer.
+    // Estimate one second per source line, or three for tests that start labs or databases.
     estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
     run: async () => {
       if (isSpec(file)) await run.build()

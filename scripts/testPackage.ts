@@ -25,7 +25,7 @@ import { appChecks, fileChecks, type RunningApp, WAIT_TIMEOUT_MS } from './testP
 
 const STEP_TIMEOUT_MS = 2 * WAIT_TIMEOUT_MS
 
-/** These keep the app away from the keychain of the user who runs the test. */
+/** These flags stop the app from using the real keychain. */
 const keychainFlags = ['--use-mock-keychain', '--password-store=basic']
 
 const { values: options } = parseArgs({ options: { executable: { type: 'string' } } })

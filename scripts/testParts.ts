@@ -38,7 +38,10 @@ export function partOf(file: string): string {
   return listed?.[1] ?? path.replace(/[/.].*/, '')
 }
 
-/** A selector with a dot or a slash matches paths, and any other names a part. Without selectors, every file is selected. */
+/**
+ * A selector that contains a dot or a slash matches file paths. Any other selector is a part name. Without
+ * selectors, every file is selected.
+ */
 export const isSelected = (file: string, selectors: readonly string[]): boolean =>
   selectors.length === 0 ||
   selectors.some((selector) => (/[./]/.test(selector) ? file.includes(selector) : partOf(file) === selector))

@@ -10,7 +10,7 @@ const DURATIONS_FILE = join(root, 'node_modules', '.cache', 'swarmdeck', 'test-d
 
 export interface TestJob {
   readonly name: string
-  /** Orders the queue until the job has passed once in this checkout. */
+  /** Used to sort the queue until the job has a recorded duration. */
   readonly estimatedSeconds: number
   readonly run: () => Promise<Outcome>
 }

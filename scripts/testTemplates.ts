@@ -48,7 +48,7 @@ if (!isComplete) process.stdout.write(`Not every template ran. Check the ids: ${
 process.stdout.write(`${formatSummary(counts)}\n`)
 process.exitCode = counts.failed === 0 && isComplete ? 0 : 1
 
-/** A run that tests nothing must not look like a pass, in CI or elsewhere. */
+/** Exits with an error, so that a run without any tests does not appear to pass. */
 function giveUp(reason: string): never {
   process.stderr.write(`No template was tested: ${reason}.\n`)
   process.exit(1)

@@ -35,7 +35,7 @@ await installMissing(vmPackages)
 await vm('check', MINUTE_MS)
 process.stdout.write('Starting the virtual machine (the first run builds its disk image)\n')
 await vm('up', 30 * MINUTE_MS)
-// Set only now: `up` fails if another run owns the machine, and that run must keep it.
+// Set this only after `up` succeeds, so that cleanup never shuts down a VM that another run owns.
 up = true
 await vm('exec', 5 * MINUTE_MS, 'lab.sh', 'swarm')
 const { counts } = await vitest('vm', ['vm'], {

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      # `package` has its own job. `traefik` needs TRAEFIK_PATH, and a part that runs no test fails.
+      # Skip `package`, which has its own job, and `traefik`, which fails without TRAEFIK_PATH.
       - id: list
         run: echo "names=$(npm run --silent test:all -- --list | grep -vxE 'package|traefik' | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
 

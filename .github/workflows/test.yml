@@ -1,5 +1,5 @@
-# Every push and pull request: `npm test` and `npm run test:data`, with the real swarm lab, in Electron and Chromium. The run obtains
-# Electron itself and fails if it cannot. The rest of the tests: nightly.yml.
+# Runs `npm test` and `npm run test:data` for every push and pull request, against a real swarm, in Electron and
+# Chromium. The run fails if it cannot download Electron. nightly.yml runs the remaining tests.
 name: test
 on:
   push: { branches: [main] }

@@ -29,7 +29,7 @@ export interface LargeSwarmOptions {
   readonly execArgv?: readonly string[]
 }
 
-/** Linux divides CPU time among sessions first, then among threads. The process must have its own session. */
+/** Lowers the priority of all threads and of the session (autogroup). The process must have its own session. */
 function lowerPriority(pid: number): void {
   const threads = existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
   for (const thread of threads) setPriority(thread, 19)

@@ -12,7 +12,7 @@ export interface Backup {
   /** The path of its manifest at the destination. */
   readonly path: string
   readonly workload: WorkloadName
-  /** The volume, or the service of a dump. */
+  /** The volume name, or the service name for a database dump. */
   readonly name: string
   readonly node: string
   readonly createdAt: string
@@ -60,7 +60,7 @@ export class BackupLedger {
     this.#swarmdeck = swarmdeck
   }
 
-  /** Restores each new backup once. For the others, an unchanged checksum shows that they still restore. */
+  /** Test-restores each new backup. Backups that were already tested are only verified by checksum. */
   async refresh(owner: string | null): Promise<Violation[]> {
     const copies = (await listBackups(this.#swarmdeck)).flatMap((row) => row.copies)
     const good = copies.filter(

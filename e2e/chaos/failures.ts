@@ -7,7 +7,7 @@ import type { Random } from './random.ts'
 import type { Context, Failure } from './step.ts'
 import { workloadNames } from './workloads.ts'
 
-/** Nodes are chosen by what runs on them, because an idle node makes no difference. */
+/** Picks a node by what runs on it, because the failure of an idle node would test nothing. */
 function pickNode(random: Random): { label: string; find: (context: Context) => string } {
   const target = random.pick([...workloadNames, 'manager'] as const)
   return target === 'manager'

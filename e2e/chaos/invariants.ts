@@ -23,9 +23,9 @@ export interface History {
   readonly workload: WorkloadName
   readonly taskBefore: Task
   readonly taskAfter: Task
-  /** The writes that it held when the action started. */
+  /** The writes that the workload had stored when the action started. */
   readonly before: ReadonlySet<string>
-  /** The writes that it acknowledged since, in order. */
+  /** The writes that the workload acknowledged during the step, in order. */
   readonly during: readonly Write[]
   /** The writes that the running service sees now. */
   readonly after: ReadonlySet<string>
@@ -54,7 +54,10 @@ export function movedBySwarm(
   return killedNode === taskBefore.node
 }
 
-/** No acknowledged write is gone, unless a restore was asked to replace it. `restored`: the writes in that backup. */
+/**
+ * Checks that no acknowledged write was lost, except by a requested restore. `restored` holds the writes in the
+ * restored backup.
+ */
 export function checkWrites(
   history: History,
   outcome: Outcome,
@@ -76,7 +79,7 @@ export function checkWrites(
   return [{ invariant: 'success-is-true', detail: `after the restore, ${workload} ${mismatch}; ${where}` }]
 }
 
-/** Null if the service has the backup's writes, those acknowledged after the switch, and none of the replaced ones. */
+/** Returns null if the service has exactly the backup's writes plus the writes acknowledged after the restore. */
 function compareWithBackup(
   { taskAfter, before, during, after }: History,
   restored: ReadonlySet<string>,
@@ -91,7 +94,10 @@ function compareWithBackup(
   return leftOver.length === 0 ? null : `still has ${summarize(leftOver)} of the replaced data`
 }
 
-/** A new backup holds every write from before it started, and a successful backup action leaves one for each workload. */
+/**
+ * Checks that each new backup contains all earlier writes, and that a successful action backed up every
+ * workload.
+ */
 export function checkNewBackups(
   { workload, taskBefore, before, anywhere }: History,
   added: readonly Backup[],
@@ -113,7 +119,7 @@ export function checkNewBackups(
   })
 }
 
-/** A backup disappears only when its own rule, or a manual backup for a manual one, has made enough newer ones. */
+/** Checks that a backup was pruned only after its owner (a rule, or `manual`) created enough newer backups. */
 export function checkPruning(
   before: readonly Backup[],
   after: readonly Backup[],
@@ -133,7 +139,10 @@ export function checkPruning(
   })
 }
 
-/** Without a failure, an action succeeds or is refused. Otherwise a Swarmdeck that does nothing would pass. */
+/**
+ * Checks that the action succeeded or was rejected, unless a failure was injected. Without this check, the test
+ * would pass even if every action failed.
+ */
 export function checkOutcome({ status, detail }: Outcome, hadFailure: boolean): Violation[] {
   if (status === 'succeeded' || status === 'refused' || (hadFailure && status !== 'stuck')) return []
   return [{ invariant: 'actions-complete', detail: `${status}: ${detail}` }]

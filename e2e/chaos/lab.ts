@@ -1,4 +1,5 @@
-// The run's own lab. It is also the oracle: everything here is read from the nodes directly, never through Swarmdeck.
+// The chaos test's dedicated lab. State is read directly from the nodes, so that it can be used to verify
+// Swarmdeck.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,7 +12,7 @@ export const MANAGER = 'node1'
 
 const SCRIPT = join(import.meta.dirname, '..', 'lab', 'lab.sh')
 const COMMAND_TIMEOUT_MS = 10 * 60_000
-/** How long anything may take to come back. Generous, because several runs may share a small machine. */
+/** The timeout for recovering from a failure. It is long because several runs may share a small machine. */
 export const RECOVERY_TIMEOUT_MS = 180_000
 
 export interface Location {

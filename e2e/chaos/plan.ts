@@ -55,7 +55,7 @@ function* deal<T>(random: Random, deck: readonly T[]): Generator<T, never> {
 
 const pickTiming = (random: Random): Pick<ScheduledFailure, 'delayMs' | 'durationMs'> => ({
   delayMs: random.chance(20) ? null : random.integer(1, random.pick([10, 40, 100])) * 100,
-  // The long ones outlast the time after which Swarm marks a node as down.
+  // A 40-second failure is long enough for Swarm to mark the node as down.
   durationMs: random.chance(20) ? 40_000 : random.integer(2, 10) * 1000,
 })
 

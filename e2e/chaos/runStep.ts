@@ -48,7 +48,7 @@ export class StepRunner {
     return { lab: this.#lab, swarmdeck: this.#swarmdeck, tasks, backups: this.#ledger.backups, stepId }
   }
 
-  /** After a rejection the writers are still running, and the run has to end. */
+  /** If this rejects, the writers are left running and the test must stop. */
   async run(step: Step): Promise<StepReport> {
     const lab = this.#lab
     const start = await prepareWorkloads(lab, this.#snapshots)
@@ -105,7 +105,10 @@ export class StepRunner {
     return { outcome, violations, notes, acknowledgedWrites }
   }
 
-  /** A service runs if it accepts writes. One that does not is reported, then restarted so that its data can be checked. */
+  /**
+   * Waits until each service accepts writes. A service that does not is reported, then restarted so that its data
+   * can be checked.
+   */
   async #waitForServices(writers: Readonly<Record<WorkloadName, Writer>>): Promise<Violation[]> {
     const found = await Promise.all(
       workloadNames.map(async (workload): Promise<Violation[]> => {

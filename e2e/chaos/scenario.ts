@@ -12,7 +12,7 @@ import {
   workloads,
 } from './workloads.ts'
 
-/** A service that makes the node of `floating` the busiest, so that Swarm prefers another node for its next task. */
+/** A filler service on the node of the `floating` workload. It makes Swarm prefer another node for that workload. */
 const CROWD = 'crowd'
 
 export interface Snapshot {

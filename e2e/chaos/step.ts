@@ -32,11 +32,11 @@ export interface ActionResult {
   readonly restored?: Backup
   /** Writes that the action deleted on purpose, as an application would. */
   readonly deletedWrites?: readonly string[]
-  /** Runs once the failure is over, before the services have to run again. Returns claims that are false. */
+  /** Runs after the injected failure ends, before waiting for the services. Returns any false claims by Swarmdeck. */
   finish?(): Promise<string[]>
   /** Runs once the failure is over. Returns the changes that a rule made but should not have. */
   findHarm?(): Promise<string[]>
-  /** Runs after a success, once the services run again. Returns claims that are false. */
+  /** Runs after a successful action, once the services are running. Returns any false claims by Swarmdeck. */
   verify?(after: Pick<Context, 'tasks' | 'backups'>): string[] | Promise<string[]>
 }
 

@@ -7,7 +7,7 @@ import { type BrowserHost, type Folders, readLogFile, startBrowserHost } from '.
 import { type Lab, MANAGER, NODES, retry } from './lab.ts'
 
 export const DESTINATION = 'disk'
-/** Below the five minutes that `fetch` waits for a response. */
+/** Must be shorter than the five-minute response timeout of `fetch`. */
 export const OPERATION_TIMEOUT_S = 280
 
 export interface Outcome {
@@ -33,7 +33,7 @@ export class Swarmdeck {
   #host: BrowserHost | null = null
   #connectionId = ''
 
-  /** Its folders are inside the lab's folder, so they are removed with the lab. */
+  /** The home and data folders are inside the lab's folder, so they are removed with the lab. */
   constructor(lab: Lab, app: string) {
     this.#lab = lab
     this.#app = app
@@ -92,7 +92,7 @@ export class Swarmdeck {
     })
   }
 
-  /** The `data` of a request that has to succeed. */
+  /** Sends a request and returns the response's `data` field. Throws if the request fails. */
   async data(method: string, path: string, body?: unknown): Promise<unknown> {
     const { success, data, code, error } = await this.#request(method, path, body)
     if (!success) throw new Error(`${method} ${path} failed with ${code}: ${error}`)

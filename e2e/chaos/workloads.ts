@@ -33,7 +33,7 @@ const files: Workload = {
   read: `cd /data; ${READ_FILES}`,
 }
 
-/** Over TCP, because the temporary server of a first start listens only on its socket. */
+/** Connects over TCP to avoid the temporary server that Postgres runs on its Unix socket during initialization. */
 const psql = (...statements: string[]): string =>
   [
     'psql -h 127.0.0.1 -U postgres -qAt -v ON_ERROR_STOP=1 -c "SET client_min_messages = error"',

@@ -22,7 +22,7 @@ export const displayPackages: RequiredPackages = {
   xclip: ['xclip'],
 }
 
-/** Root always gets a virtual display, because its own would not admit the ordinary user who runs Electron. */
+/** Root always gets a virtual display, because Electron runs as a non-root user who cannot access root's display. */
 export const needsVirtualDisplay = (): boolean =>
   process.platform === 'linux' &&
   (process.getuid?.() === 0 || !(process.env.DISPLAY || process.env.WAYLAND_DISPLAY))

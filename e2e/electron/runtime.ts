@@ -54,7 +54,7 @@ async function obtainFallback(): Promise<string> {
       prepare: (dist) => {
         rmSync(join(dist, 'resources', 'app'), { recursive: true })
         renameSync(join(dist, 'pgadmin4'), join(dist, 'electron'))
-        // A link into the machine that built the package.
+        // This symlink points to a path on the machine that built the package.
         rmSync(join(dist, 'libGLESv2.so'), { force: true })
         chmodSync(dist, 0o755)
         // Chromium needs the setuid helper if the kernel denies user namespaces.

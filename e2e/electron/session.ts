@@ -65,7 +65,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   const environment = (home: string): Record<string, string> => {
     const env = { ...plainEnvironment(home), ...endingWithParent, ...display.env }
     if (user === null) return env
-    // These belong to root's own desktop.
+    // Drop the variables that refer to root's desktop session.
     return Object.fromEntries(
       Object.entries(env).filter(([name]) => name !== 'WAYLAND_DISPLAY' && name !== 'XDG_RUNTIME_DIR'),
     )
@@ -87,7 +87,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   return {
     runtime: { ...original, distDir, executable },
     user,
-    // The ordinary user may not have access to the repository. Always copying keeps both cases the same.
+    // Copy the app, because the non-root user may not be able to read the repository.
     appDir: user === null ? projectDir : copyForUser(projectDir, ['package.json', 'out', 'build']),
     playwrightExecutable: process.platform === 'win32' ? undefined : launcher,
     cacheDir,

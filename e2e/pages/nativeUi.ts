@@ -10,7 +10,7 @@ interface MessageBox {
 }
 
 declare global {
-  /** In the main process of the app under test. */
+  /** This global exists only in the main process of the app under test. */
   var messageBoxes: Array<{ box: MessageBox; respond(index: number): void }>
 }
 

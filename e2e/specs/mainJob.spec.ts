@@ -1,4 +1,4 @@
-// Swarmdeck's main job from a first start, in the desktop app and on a real swarm.
+// Tests the main workflow from the first launch, in the desktop app and on a real swarm.
 import { expect, keygenLine, test } from '../fixtures/connect.ts'
 import { Screen } from '../pages/cluster.ts'
 import { ClusterPage } from '../pages/clusterPage.ts'

@@ -6,7 +6,7 @@ import { tryTemplate } from '../../src/testing/stacks/tryTemplate.ts'
 import { builtInTemplates } from '../../src/main/features/stacks/templates/builtIn/index.ts'
 
 const image = process.env['SWARMDECK_TEMPLATE_IMAGE']
-/** Includes the download of the images, which the lab's own registry does not need. */
+/** Public images need extra time to download. */
 const TIMEOUT_MS = image === undefined ? 15 * 60_000 : 60_000
 const STABLE_MS = 30_000
 

@@ -2,7 +2,7 @@
 // This file depends only on zod, so the backend, the renderer and the REST host can all share it.
 import { z } from 'zod'
 
-// Gives schemas without a custom message a default in the same style, in both the backend and the renderer.
+// Set the default validation messages for both the backend and the renderer.
 z.config({ customError: defaultIssueMessage })
 
 /**
@@ -18,7 +18,7 @@ export const hints = {
   'access.denied': 'Ask a Swarmdeck admin to do this for you or to give you a token with more access.',
   'rest.unknownRoute': 'See the routes in docs/api.md.',
   'rest.methodNotAllowed': 'Use one of the methods listed in the Allow header.',
-  cancelled: 'Start it again when you are ready.',
+  cancelled: 'Try again when you are ready.',
   timeout: 'Check the network connection to the host, then try again.',
   internal: 'This is a bug in Swarmdeck. Open an issue and include the details.',
 
@@ -81,7 +81,7 @@ export const hints = {
   'host.commandFailed': 'Check the command output, fix the problem on the host, then try again.',
   'host.noShell': 'Connect to the host over SSH. Commands cannot be run through a TLS or demo connection.',
   'host.otherVersion':
-    'Install the same version on both. After updating the host, run this on it: sudo swarmdeck service install',
+    'Install the same Swarmdeck version on this computer and the host. After updating the host, run this command there: sudo swarmdeck service install',
   'port.closed':
     'Check that the process in the container listens on all addresses, and that the node’s sshd_config allows TCP forwarding.',
   'terminal.notFound': 'Open a new terminal.',
@@ -121,7 +121,7 @@ export const hints = {
   'volume.inUse': 'Stop everything that uses the volume first. The volume’s page has a list.',
   'volume.mountFailed': 'Check the server, the export, its permissions and any firewall in between.',
   'data.atRisk':
-    'Keep the service with its data. If you mean to leave the data behind, confirm that (acceptDataLoss: true).',
+    'Keep the service on the node and volume that hold its data. To continue without the data, confirm the data loss (acceptDataLoss: true).',
   'data.leftBehind': 'Add a constraint that returns the service to the node with its data.',
   'object.inUse': 'Remove it from the services that use it first, or rotate it.',
   'object.name': 'This name is already in use. Choose a different one.',

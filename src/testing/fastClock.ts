@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks'
 import { vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
-/** The event loop looks idle while it waits for these. */
+/** Types of pending I/O during which the event loop appears idle. */
 const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
 
 let isRunning = false
@@ -24,7 +24,7 @@ export function startFastClock(): () => Promise<void> {
   vi.useFakeTimers({
     toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
   })
-  // Fake timers do not cover this one.
+  // Fake timers do not control `AbortSignal.timeout`.
   const realTimeout = AbortSignal.timeout.bind(AbortSignal)
   AbortSignal.timeout = (ms) => {
     const controller = new AbortController()
@@ -47,7 +47,7 @@ export function startFastClock(): () => Promise<void> {
 async function tickUntilStopped(): Promise<void> {
   while (isFastClockRunning()) {
     const { idleTime } = performance.nodeTiming
-    // Takes one real timer tick, and holds the clock while Vite compiles a module in another process.
+    // Pause the fake clock while Vite compiles a dynamic import. This takes at least one real timer tick.
     await vi.dynamicImportSettled()
     const isIdle =
       performance.nodeTiming.idleTime > idleTime &&

@@ -1,4 +1,5 @@
-// Test files share a process, so fake timers must not outlive their test. The fast clock is stopped by its owner.
+// Restore real timers after each test, because test files share a process. Callers of `startFastClock` stop it
+// themselves.
 import { afterEach, vi } from 'vitest'
 import { isFastClockRunning } from './fastClock.ts'
 

@@ -146,7 +146,7 @@ async function run(
         if ((await readSettled(lab, job)).lastUpdate !== jobsBefore[index]?.lastUpdate)
           harm.push(`the ${job} job was started again`)
       await swarmdeck.data('DELETE', `/api/automation/${ruleId}`)
-      // They would change which node Swarm prefers for the workloads.
+      // Remove these services, because they would affect where Swarm schedules the workloads.
       await lab.docker(MANAGER, 'service', 'rm', SITE, ...JOBS)
       return harm
     },

@@ -1,4 +1,4 @@
-// An application loses most of its files, and backups continue. They must not push out the last full backup.
+// Simulates an application that loses most of its files. Retention must still keep the last full backup.
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'
 import { BULK_PREFIX } from '../workloads.ts'

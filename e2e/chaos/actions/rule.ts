@@ -1,4 +1,5 @@
-// Runs one of two backup rules, and creates it on first use. `nightly` names its volume, so it has to follow moves.
+// Runs one of two backup rules, creating it on first use. `nightly` refers to a volume by name, so Swarmdeck
+// must update that rule when the data moves.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Random } from '../random.ts'

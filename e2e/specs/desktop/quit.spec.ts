@@ -74,7 +74,7 @@ test(
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) =>
       each.isFile(),
     )
-    // Only the destination's marker: no partial backup
+    // No partial backup remains, only the destination's marker file.
     expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
   },
 )

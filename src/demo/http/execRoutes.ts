@@ -22,7 +22,7 @@ interface Exec {
   readonly user: string
   readonly tty: boolean
   readonly workdir: string
-  /** Set for a command of `service.exec`. */
+  /** The marker that identifies a command started by `service.exec`. */
   readonly mark: string | undefined
   shell: DemoShell | null
   running: boolean

@@ -82,7 +82,7 @@ export async function receiveScratchArchive(archive: Readable): Promise<void> {
   }
 }
 
-/** For HEAD /containers/{id}/archive. Every path exists, as the files of a simulated database server must. */
+/** Handles HEAD /containers/{id}/archive. Reports every path as existing, so that checks for database files pass. */
 export function scratchStat(path: string): object {
   const name = posix.basename(path)
   return { name, size: uploadedSizes.get(name) ?? 0, mode: 0o644, linkTarget: '' }

@@ -6,7 +6,7 @@ import type { Cluster } from '../swarm/cluster.ts'
 
 const MINUTE_MS = 60_000
 
-/** `ago` and `took` are in minutes. `ago` counts back from the start of the simulation's warm-up. */
+/** `ago` is the number of minutes before the warm-up starts, and `took` is the duration in minutes. */
 const rollouts = [
   { service: 'shop_web', ago: 15, took: 1, from: 'registry.example.com/shop/web:4.11.3' },
   { service: 'monitoring_grafana', ago: 290, took: 0.3, from: 'grafana/grafana:11.2.2' },

@@ -35,7 +35,10 @@ export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService
   checkPorts(cluster, spec, self)
 }
 
-/** Resolves network names to IDs and applies defaults. An unchanged task template keeps its identity. */
+/**
+ * Resolves network names to IDs and applies defaults. Reuses the previous task template object if it is
+ * unchanged.
+ */
 export function completeSpec(cluster: Cluster, spec: ServiceSpec, before: ServiceSpec | null): ServiceSpec {
   const withIds = (networks: ServiceSpec['Networks']): ServiceSpec['Networks'] =>
     networks?.map((network) => ({ ...network, Target: findNetwork(cluster, network.Target ?? '').Id }))

@@ -47,7 +47,7 @@ export class Rollout {
     this.#onEnd = onEnd
     this.#queue = [...slotKeys]
     this.#total = slotKeys.length
-    // Without a policy swarmkit goes one by one; a policy with 0 means all at once.
+    // swarmkit updates one task at a time by default. A parallelism of 0 updates all tasks at once.
     const configured = policy.Parallelism ?? 1
     this.#parallelism = configured === 0 ? Math.max(1, slotKeys.length) : configured
     this.#delayMs = (policy.Delay ?? 0) / NS_PER_MS

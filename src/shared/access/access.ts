@@ -29,7 +29,7 @@ export interface Access {
   readonly role: Role
   /** Null means all clusters, including any added later. */
   readonly clusters: ReadonlySet<string> | null
-  /** Null means all stacks, and resources outside any stack. */
+  /** Null grants access to all stacks and to resources outside any stack. */
   readonly stacks: OwnStacks | null
   readonly find: FindRequirement
 }

@@ -10,13 +10,13 @@ export interface StackResource {
   readonly kind: 'stack' | 'service' | 'task' | 'secret' | 'config' | 'network' | 'volume' | ResourceKind
   readonly id: string
 }
-/** Null if the call reaches beyond stacks. */
+/** Null if the call affects resources that do not belong to a stack. */
 export type StackResources = readonly StackResource[] | null
 
 export const toStackResources = (kind: StackResource['kind'], ...ids: readonly string[]): StackResource[] =>
   ids.map((id) => ({ kind, id }))
 
-/** Returns null if any entry reaches beyond stacks. */
+/** Combines the lists. Returns null if any of them is null. */
 export const mergeStackResources = (each: readonly StackResources[]): StackResources =>
   each.includes(null) ? null : each.flatMap((one) => one ?? [])
 
@@ -64,7 +64,7 @@ export const ownersOf = (
   users: readonly { readonly stack: string | null }[],
 ): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
 
-/** Owners of secrets or configs by `base`. All versions count as one, because a rotation affects them all. */
+/** Groups the owners of secrets or configs by base name, because a rotation affects all versions. */
 export const ownersByBase = (all: readonly SwarmObject[]) =>
   new Map(
     [...Map.groupBy(all, ({ base }) => base)].map(([base, versions]) => [

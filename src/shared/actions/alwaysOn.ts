@@ -7,7 +7,7 @@ export const moveToHost = describeAction(
     kind: z.literal('alwaysOn.move'),
     /** False keeps the heartbeat on this computer. */
     heartbeat: z.boolean().default(true),
-    /** Only finishes a handover of rules that was interrupted. */
+    /** If true, only resumes an interrupted transfer of rules. */
     resume: z.boolean().default(false),
   }),
   {

@@ -184,7 +184,7 @@ export const splitTraffic = describeAction(
   },
 )
 
-/** Keeps one of the two versions and sends it all traffic. */
+/** Ends a canary release by keeping one version and routing all traffic to it. */
 export const finishCanary = describeAction(
   z.object({
     kind: z.literal('app.settle'),

@@ -16,7 +16,7 @@ export const backUpData = describeAction(
     kind: z.literal('backup.create'),
     /** If empty, all volumes and databases that are in use and not excluded. */
     sources: z.array(dataSource).max(2000),
-    /** If `sources` is empty, limits the backup to this stack as it is at run time. */
+    /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
      * Other services selected along with `sources`. Their unsupported mounts and unreachable nodes are
@@ -24,11 +24,14 @@ export const backUpData = describeAction(
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
-    /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */
+    /**
+     * The retention policy. A rule prunes only its own backups, and keeps 7 by default. A manual backup prunes older
+     * manual backups only if this is set.
+     */
     keep: retentionPolicy.optional(),
     /** In a rule: how often a new backup of each database is test-restored. The default is 7; 0 turns the test off. */
     testEveryDays: z.number().int().min(0).max(365).optional(),
-    /** What happens to tasks that write to a volume while it is read. Databases are dumped as they run. */
+    /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
   }),
   {

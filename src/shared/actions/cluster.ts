@@ -373,7 +373,7 @@ export const backUpSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.backup'),
     node: reference,
-    /** Required for the only manager, because the swarm has no manager for a few seconds. */
+    /** Must be true if this is the only manager, because the swarm then has no manager for a few seconds. */
     consent: z.boolean().default(false),
   }),
   {

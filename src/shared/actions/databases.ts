@@ -105,7 +105,7 @@ export const removeDatabase = describeAction(
   },
 )
 
-/** Dumps the database and loads it with another image into a new volume, while its clients are stopped. */
+/** Stops the database's clients, dumps the data, and restores it into a new volume using the new image. */
 export const upgradeDatabase = describeAction(
   z.object({ kind: z.literal('database.raise'), service: reference, image: imageReference }),
   {

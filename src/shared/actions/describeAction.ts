@@ -52,7 +52,7 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   readonly offers?: readonly Offer<Input>[]
   /** Whether an automation rule may run the action repeatedly. */
   readonly repeats?: boolean
-  /** A rule may store it with its secrets. Viewers get the rule `withoutSecrets`. */
+  /** Whether a rule may store this action's secrets. They are masked for viewers. */
   readonly storesSecretsInRule?: boolean
   /** The minimum role. Default: operator. */
   readonly role?: Role

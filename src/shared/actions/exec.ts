@@ -14,7 +14,7 @@ const NO_COMMAND = 'Enter a command.'
 const TIMEOUT_RANGE = `Enter 1 to ${MAX_EXEC_TIMEOUT_SECONDS} seconds.`
 
 const command = z
-  .union([z.string(), z.array(z.string())], 'Enter a shell line or a list of arguments.')
+  .union([z.string(), z.array(z.string())], 'Enter a shell command or a list of arguments.')
   .refine((value) => ([value].flat()[0] ?? '').trim() !== '', NO_COMMAND)
   .refine((value) => !String(value).includes('\0'), 'A command cannot contain a NUL character.')
   .refine(

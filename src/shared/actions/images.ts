@@ -12,7 +12,7 @@ export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
   nodes.includes(allNodes) ? 'all nodes' : nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.length} nodes`
 
-/** Removes everything from each node that no task, service or rollback needs. */
+/** Removes resources that no task, service or rollback needs from each node. */
 export const freeSpace = describeAction(
   z.object({
     kind: z.literal('image.prune'),

@@ -29,7 +29,7 @@ const createFields = {
   template: z.boolean().default(false),
 }
 const rotateFields = {
-  /** The new version. Every service that uses the object switches to it, keeping its target in the container. */
+  /** The new contents. All services that use the secret or config switch to the new version, at the same path. */
   data: objectData,
   /** The number of old versions to keep. Older versions are removed if they are unused. */
   keep: z.number().int().min(0).max(50).default(1),

@@ -66,13 +66,13 @@ export const changeImage = describeAction(
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
-     * Ignores `image` and starts from the tag that the service has when the action runs. `build` looks that tag up again,
-     * `patch` and `minor` also move to a newer version.
+     * Ignores `image` and updates from the service's current tag. `build` resolves the same tag to its latest
+     * digest. `patch` and `minor` also allow a newer version.
      */
     newest: z.enum(['build', 'patch', 'minor']).optional(),
-    /** Images that a rule does not roll out again. The rule adds those that failed or were rolled back. */
+    /** Images to skip. A rule adds an image here if its rollout failed or was rolled back. */
     except: z.array(imageReference).max(1000).optional(),
-    /** Set by a rule: the service's image when the rule was saved or last ran. Any other image is someone else's change. */
+    /** The service's image when the rule was saved or last ran. The rule uses it to detect changes made by others. */
     lastImage: z.string().optional(),
     acceptDataLoss,
   }),

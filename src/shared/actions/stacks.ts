@@ -35,10 +35,10 @@ export const deployNewest = describeAction(
     /** Changes the stack's repository, branch or path. Omitted fields keep their values. */
     from: gitLocation
       .partial()
-      // Actions are shown in the list of operations and stored in rules.
+      // Reject URLs with credentials, because actions are displayed and stored in rules.
       .refine(({ url = '' }) => !/^https?:\/\/[^/]*@/i.test(url), {
         path: ['url'],
-        message: 'Remove the credentials from the address, and save them for its server instead.',
+        message: 'Remove the credentials from the URL, and save them as Git credentials instead.',
       })
       .optional(),
     acceptDataLoss,

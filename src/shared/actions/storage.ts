@@ -102,7 +102,10 @@ export const migrateVolume = describeAction(
     volume: z.string().min(1),
     name: volumeName,
     ...volumeFields,
-    /** Copies the data on each node that holds it. Only a preview may omit this: `false` confirms that the data stays behind. */
+    /**
+     * Whether to copy the data to the new volume. Required except in a preview, so that data is never left behind by
+     * accident.
+     */
     copy: z.boolean().optional(),
     /** IDs of the nodes to copy from. If the new volume is a network share, data from several nodes would mix. */
     copyFrom: z.array(node).max(500).optional(),

@@ -23,7 +23,10 @@ export const previewSettingsLabel = (settings: PreviewSettings): Record<string, 
 
 const dismissedKey = 'swarmdeck.app.dismissed'
 const MAX_DISMISSED_PREVIEWS = 50
-/** `BRANCH COMMIT` of manually removed previews. Only a new commit recreates them automatically. */
+/**
+ * Returns `BRANCH COMMIT` for each manually removed preview. These previews are not recreated until the next
+ * commit.
+ */
 const readDismissed = (labels: Labels): string[] =>
   parseJsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
 export const isDismissed = (labels: Labels, branch: string, commit: string): boolean =>

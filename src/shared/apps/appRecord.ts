@@ -22,24 +22,27 @@ const appRecordSchema = z.object({
   type: appType,
   port: z.number().int(),
   versions: z.array(appVersion),
-  /** Set if the user edited it. Otherwise the Dockerfile is determined for each version. */
+  /** Set only if the user edited the Dockerfile. Otherwise it is detected or generated for each version. */
   dockerfile: z.string().optional(),
   /** Any running Swarmdeck instance may deploy new commits. */
   autoDeploy: z.boolean().default(false),
-  /** The commit that was the latest when the user chose a different one. Auto-deploy skips it. */
+  /** A commit that auto-deploy skips, because the user deliberately deployed an older or different commit. */
   skipped: z.string().optional(),
   /** A command, such as a migration, that runs once in each new image before the rollout. Empty for none. */
   before: z.string().default(''),
   /** Starts new versions as a canary that gets traffic only on request. Applies to traffic through Traefik. */
   blueGreen: z.boolean().default(false),
-  /** IDs of the selected build node and of the node that built last and has the cache. Empty for none. */
+  /**
+   * The IDs of the selected build node and of the last node used, which has the build cache. Empty if there is
+   * none.
+   */
   buildOn: z.string().default(''),
   builtOn: z.string().default(''),
   /** The registry for the app's images. If empty, they are copied over the node connections. */
   registry: z.string().default(''),
   /** A path, a command, `port`, or empty for none. If omitted, it depends on what the image supports. */
   healthCheck: z.string().optional(),
-  /** Names only. The instance that deploys must have the values. */
+  /** The names of the build secrets. Their values must be stored in the Swarmdeck instance that deploys. */
   buildSecrets: z.array(z.string()).default([]),
   /** The Dockerfile stage to build. Default: the last stage. */
   target: z.string().optional(),
@@ -122,8 +125,8 @@ export function weightsFor(
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
- * The newest commit of the repository, or null if the app runs it or built it last. Older versions do not count: after a forced
- * push, the branch can be back at one of them.
+ * Returns the repository's latest commit, or null if that commit is already running or was the last one built.
+ * Older versions are ignored, because a force push can reset the branch to one of them.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

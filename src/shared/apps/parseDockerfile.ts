@@ -42,7 +42,10 @@ export function defaultStage(stages: readonly string[]): string {
 export const isClientVariable = (name: string): boolean =>
   /^(?:VITE|PUBLIC|NEXT_PUBLIC|NUXT_PUBLIC|REACT_APP|VUE_APP|GATSBY|EXPO_PUBLIC|NG_APP)_/.test(name)
 
-/** These would change how packages are installed, or are irrelevant to a build. */
+/**
+ * Variables that are not passed to builds, because they are irrelevant or would change how packages are
+ * installed.
+ */
 const runtimeOnlyPattern = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
 
 /**

@@ -15,7 +15,7 @@ import {
 
 const updateKeys = (verb: string, extraAction: string): readonly ComposeKey[] => [
   key('parallelism', integer, `How many tasks are ${verb} at a time; 0 means all at once.`),
-  key('delay', duration, `How long to wait between two groups of tasks that are ${verb}.`),
+  key('delay', duration, `How long to wait after each batch of tasks is ${verb}.`),
   key(
     'failure_action',
     suggested('pause', 'continue', ...(extraAction === '' ? [] : [extraAction])),

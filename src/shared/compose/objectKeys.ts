@@ -13,7 +13,7 @@ import {
   suggested,
 } from './shape.ts'
 
-const externalDoc = 'Whether it already exists and is managed outside this stack.'
+const externalDoc = 'Whether the resource already exists and is managed outside this stack.'
 const external = (open: boolean) =>
   either(
     flag,
@@ -129,7 +129,12 @@ export const secretKeys: readonly ComposeKey[] = [
   key('labels', listOrMap, 'Labels of the secret.'),
   key('driver', text, 'The plugin that provides the secret.', { since: 8 }),
   key('driver_opts', driverOpts, 'Options for the secret plugin.', { since: 8 }),
-  key('template_driver', suggested('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
+  key(
+    'template_driver',
+    suggested('golang'),
+    'Expands {{ … }} template expressions in the content for each task.',
+    { since: 8 },
+  ),
 ]
 
 export const configKeys: readonly ComposeKey[] = [
@@ -137,5 +142,10 @@ export const configKeys: readonly ComposeKey[] = [
   key('file', text, 'The file that contains the config, on the computer that deploys the stack.'),
   key('external', external(true), externalDoc),
   key('labels', listOrMap, 'Labels of the config.'),
-  key('template_driver', suggested('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
+  key(
+    'template_driver',
+    suggested('golang'),
+    'Expands {{ … }} template expressions in the content for each task.',
+    { since: 8 },
+  ),
 ]

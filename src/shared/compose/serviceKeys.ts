@@ -182,7 +182,7 @@ export const serviceKeys: readonly ComposeKey[] = [
   key(
     'network_mode',
     text,
-    'Another container’s or the host’s network.',
+    'Uses the network of the host or of another container.',
     ignored('Swarm ignores it; join the external network “host” instead.'),
   ),
   key('pid', textOrNull, 'The process namespace.', ignored(namespaceReason)),

@@ -18,7 +18,7 @@ import { toStackResources } from '../access/stackScope.ts'
 export const alertsContract = {
   /** A cluster's open and recently resolved alerts, newest first. Emits on every change. */
   watch: stream('latest', onConnection, z.array(alert), {
-    // Alerts about Swarmdeck itself name hosts that a cluster-scoped token must not see, and it cannot mute them.
+    // Hide alerts about Swarmdeck itself from cluster-scoped tokens, because they can reveal other hosts.
     show: (all, access) => all.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alertResources(each))) },
   }),

@@ -20,34 +20,37 @@ export const alwaysOnContract = {
   get: query(z.void(), alwaysOnHost.nullable(), admin),
   /** Tests the connection first. Errors: `ssh.*`, `host.*`, `port.closed` if the service is not running. */
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
-  /** The host keeps running. */
+  /** Disconnects from the always-on host without stopping it. */
   detach: command(z.void(), z.void(), admin),
   /**
    * Opens a transport to the host for the pages that display it. Ends when the connection closes.
    * Errors: same as `attach`, `host.otherVersion`, `engine.notFound` if a different host is configured.
    */
   wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
-  /** Sends one frame over that transport. Errors: `rpc.disconnected` */
+  /** Sends one frame over the transport that `wire` opened. Errors: `rpc.disconnected` */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
   /** Opens the host's own UI, which matches its version, in the local browser. Errors: same as `attach`. */
   open: command(z.void(), z.void(), admin),
   /** Previews moving each cluster to the host. Errors: same as `attach`. */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
-  /** On the host: digests of its secret URLs, so that a move can recognize them without reading them. */
+  /** Called on the host. Returns hashes of its secret URLs, so that they can be compared without being revealed. */
   urlDigests: query(
     z.void(),
     z.object({ channels: z.record(z.string(), z.string()), heartbeat: z.string().nullable() }),
     admin,
   ),
-  /** On the host: saves a rule under its id, with its state and runs. Errors: `connection.readOnly`, `engine.conflict` */
+  /** Called on the host. Saves a rule under its id, with its state and runs. Errors: `connection.readOnly`, `engine.conflict` */
   takeRule: command(movedRule, z.void(), admin),
-  /** On the host: the start time of each stack's latest revision. */
+  /** Called on the host. Returns the start time of each stack's latest revision. */
   newestRevisions: query(
     z.object({ swarmId: z.string() }),
     z.array(z.object({ stack: z.string(), at: z.string() })),
     admin,
   ),
-  /** On the host: appends revisions, oldest first, unless their stack has them or a newer one. */
+  /**
+   * Called on the host. Imports revisions, oldest first. Skips a revision if its stack has the same or a newer
+   * one.
+   */
   takeRevisions: command(
     z.object({
       connectionId: z.string().min(1),
@@ -57,7 +60,7 @@ export const alwaysOnContract = {
     z.void(),
     admin,
   ),
-  /** On the host: saves registry credentials, unless it already has some for that server. */
+  /** Called on the host. Imports registry credentials, unless credentials for that server already exist. */
   takeRegistryLogin: command(
     z.object({ server: registryServer, username: z.string().max(256), secret: registrySecret }),
     z.void(),
@@ -66,7 +69,7 @@ export const alwaysOnContract = {
 }
 
 export const heartbeatContract = {
-  /** Null if none is set. */
+  /** Null if no heartbeat URL is set. */
   get: query(z.void(), heartbeat.nullable(), admin),
   /** Replaces the URL. The first request follows within a few seconds. */
   set: command(heartbeatInput, heartbeat, admin),

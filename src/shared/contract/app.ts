@@ -37,9 +37,9 @@ export const appContract = {
   background: query(
     z.void(),
     z.object({
-      /** Null if no process does. */
+      /** Null if no process is running background work. */
       by: z.enum(['desktop', 'browser']).nullable(),
-      /** True if it is this process. */
+      /** True if this process runs the background work. */
       here: z.boolean(),
       /** The host that runs Swarmdeck as a service: this computer (`here`) or the one configured in Settings. */
       alwaysOn: z

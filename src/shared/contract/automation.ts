@@ -31,7 +31,10 @@ const ruleChange = automationDraft
   .extend({ overlap: automationDraft.shape.overlap.unwrap() })
   .partial()
 
-/** Command output needs the same permission as a terminal. The rule may have been about another stack at the time of the run. */
+/**
+ * Hides command output from callers who may not open a terminal. Each run is checked separately, because the
+ * rule may have targeted another stack at the time.
+ */
 function visibleRun({ results, ...run }: AutomationRun, access: Access, connectionId: string): AutomationRun {
   if (results === undefined || !mayOpenTaskTerminal(access)) return run
   const isVisible = (service: string): boolean =>
@@ -58,7 +61,7 @@ export const automationContract = {
     }),
     {
       show: (all, access) => {
-        // Runs are removed with their rule, so there is a rule if there are runs.
+        // If there are no rules, there are no runs either, so the empty fallback is harmless.
         const connectionId = all.rules[0]?.connectionId ?? ''
         return {
           ...all,
@@ -94,7 +97,10 @@ export const automationContract = {
       stacks: { about: () => [] },
     },
   ),
-  /** Rules for services with `swarm.cronjob.*` labels that have none yet. `timeZone` applies if swarm-cronjob sets none. */
+  /**
+   * Suggests rules for services that have `swarm.cronjob.*` labels but no rule yet. `timeZone` is the fallback if
+   * swarm-cronjob has no time zone.
+   */
   cronjobProposals: query(onConnection.extend({ timeZone: z.string().max(100) }), cronjobProposals),
   /** Parses cron or text such as `weekdays at 8`, and returns the next run times. Errors: `input.invalid` */
   readSchedule: query(

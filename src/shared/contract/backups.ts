@@ -19,7 +19,7 @@ export const backupsContract = {
   read: stream('latest', onConnection, backupOverview),
   /** The newest usable backup of each volume and database, from the last listing of the destinations. Contacts no server. */
   newest: query(onConnection, z.array(newestBackup)),
-  /** The backups that a rule's next run deletes if the rule has this action. `nextAt` is null if it has no schedule. */
+  /** Lists the backups that the rule's next run would delete. `nextAt` is null if the rule has no schedule. */
   previewRetention: query(
     onConnection.extend({
       ruleId: reference,
@@ -29,8 +29,9 @@ export const backupsContract = {
     consequence,
   ),
   /**
-   * Accepts that the data is now empty or smaller. This ends the alert, and retention may delete the last full backup.
-   * Errors: `backup.notFound`, `connection.readOnly`, those of a destination.
+   * Confirms that a drop in data size is expected. This resolves the alert and lets retention delete the last full
+   * backup.
+   * Errors: `backup.notFound`, `connection.readOnly`, destination errors.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
   /**

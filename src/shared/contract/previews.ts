@@ -27,7 +27,7 @@ export const previewsContract = {
 }
 
 export const webhooksContract = {
-  /** With `repository`, the last delivery is the latest one for that URL or for an unrecognized repository. */
+  /** If `repository` is set, deliveries for other known repositories are ignored. */
   get: query(onConnection.extend({ repository: z.string().optional() }), webhook),
   /** Null if the webhook is turned off. */
   secret: query(onConnection, z.object({ secret: z.string().nullable() }), { role: 'operator' }),

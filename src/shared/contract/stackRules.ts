@@ -16,7 +16,7 @@ interface OnConnection {
 /** The method neither reveals nor changes any stack. */
 export const stackIndependent = { about: () => [] }
 
-/** The handler itself responds from a cluster state that contains only the caller's stacks. */
+/** For methods whose handler filters the cluster state to the caller's stacks. */
 export const scopedByHandler = { about: () => [] }
 
 /** The method targets the object in the input field that is named after its kind, such as `service`. */

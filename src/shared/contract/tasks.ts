@@ -82,6 +82,6 @@ export const tasksContract = {
   }),
   /** Resolves when all files are in place. */
   uploadEnd: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
-  /** Existing files are left intact if the container has a shell. */
+  /** Cancels the upload. Existing files are left intact if the container has a shell. */
   uploadCancel: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
 }

@@ -52,7 +52,7 @@ export const terminalsContract = {
   open: command(
     onConnection.extend({
       target: terminalTarget,
-      /** May have arguments (`/busybox sh`). Empty picks the best available. Nodes always use the login shell. */
+      /** The shell command, such as `/busybox sh`. If empty, a shell is detected. Nodes always use the login shell. */
       shell: shell.default(''),
       /** Empty for the container's default user. */
       user: user.default(''),

@@ -61,9 +61,9 @@ export const volumesContract = {
       /** If no password is given, this profile's saved password is used. */
       profile: z.string().optional(),
       image: imageReference,
-      /** Creates the share's folder first if it is missing. The folder stays. */
+      /** Creates the share's folder if it is missing. The folder is not removed after the test. */
       createFolder: z.boolean().optional(),
-      /** Only these nodes, by id. */
+      /** Limits the test to these node IDs. */
       nodes: z.array(z.string().min(1)).max(500).optional(),
     }),
     shareTest,

@@ -14,7 +14,7 @@ export const passwordAs = z.enum(['variable', 'file'])
 /** A volume with data, and the image that can read it. */
 const storedData = z.object({
   volume: z.string(),
-  /** Host name. */
+  /** The hostname of the node that has the volume. */
   node: z.string(),
   image: z.string(),
   /** When the database last used this volume. */

@@ -4,7 +4,10 @@ import { optionValue, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
 
-/** On volumes and services: `false` skips them in full backups, `volume` copies files, and a kind forces a dump. */
+/**
+ * A label for volumes and services. `false` excludes them from full backups, `volume` copies their files, and a
+ * database kind such as `postgres` forces a dump.
+ */
 export const backupLabel = 'swarmdeck.backup'
 
 /** Matched exactly against the last path segment, because exporters and admin tools have similar names. */
@@ -22,7 +25,7 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
 }
 /** Docker Hub accounts that publish the official images or build on them. Any other registry may be a mirror. */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
-/** These publish images with the official names but with other entrypoints and folders. */
+/** Vendors whose images have the official names but different entrypoints and data folders. */
 const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\.io)\//
 
 const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''
@@ -47,11 +50,11 @@ function isKnownImage(kind: DatabaseKind, image: string): boolean {
 
 export interface ServerSettings {
   readonly image: string
-  /** If the image's own variables are known, they come first. */
+  /** The image's environment variables, if known, followed by the service's. */
   readonly env: readonly string[]
   /** Entrypoint and arguments. */
   readonly command: readonly string[]
-  /** Mount targets. They decide the layout if the image's name does not. */
+  /** Mount targets, used to infer the data folder if the image name is not enough. */
   readonly targets: readonly string[]
 }
 
@@ -101,7 +104,10 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
 const isBitnami = ({ image, targets }: ServerSettings): boolean =>
   /(?:^|\/)bitnami\w*\//.test(image) || targets.some((target) => isWithin(target, '/bitnami'))
 
-/** If the tag has no version, the mounts decide: version 18 refuses to start with a mount at the old path. */
+/**
+ * If the tag has no version, infers it from the mounts: PostgreSQL 18 does not start with a mount at the old
+ * data path.
+ */
 function postgresMajor({ image, env, targets }: ServerSettings): number {
   const isVersioned = [...DUMPED_IMAGES.postgres, 'timescaledb'].includes(nameOf(image))
   const version = variableValue(env, 'PG_MAJOR') ?? (isVersioned ? versionOf('postgres', image) : null)
@@ -121,7 +127,7 @@ function cleanPath(path: string): string {
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
 
-/** The deepest mount that contains the folder. Of two at the same path, the first wins. */
+/** Returns the deepest mount that contains the folder, or the first of them if several have the same path. */
 export const findContainingMount = <T extends { readonly target: string }>(
   folder: string,
   mounts: readonly T[],
@@ -227,11 +233,11 @@ function explainNotDumped(
   if (!isKnownImage(kind, settings.image) || isBitnami(settings))
     return 'Dumps from this image have not been verified to restore correctly.'
   return kind === 'redis' && hasRedisConfigFile(settings)
-    ? 'Its configuration file may rename or move the data files.'
+    ? 'The Redis configuration file may change the name or location of the data files.'
     : null
 }
 
-/** The file is the server's first argument. Redis Stack reads one from a fixed path. */
+/** Redis takes its config file as the first argument. Redis Stack reads it from a fixed path. */
 export function hasRedisConfigFile({
   command,
   targets,

@@ -103,7 +103,10 @@ export const channelChange = z.discriminatedUnion('kind', [
 export type ChannelChange = z.infer<typeof channelChange>
 
 export const alert = healthReason.pick({ severity: true, text: true, because: true, remedy: true }).extend({
-  /** The page to open. For a stack it is the plan for its latest commit, and for a rule it is its runs. */
+  /**
+   * The page that the alert links to. A stack link opens the plan for the latest commit, and a rule link opens the
+   * run history.
+   */
   link: z
     .object({
       kind: z.enum(['node', 'service', 'stack', 'backups', 'rule']),
@@ -129,7 +132,7 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
 })
 export type Alert = z.infer<typeof alert>
 
-/** Decides whether a token that is limited to stacks sees the alert. */
+/** The resources that a stack-scoped token needs access to in order to see the alert. */
 export const alertResources = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): StackResources =>
   concerns ??
   (link?.kind === 'service' || link?.kind === 'stack' ? toStackResources(link.kind, link.name) : null)

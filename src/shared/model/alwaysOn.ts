@@ -39,7 +39,7 @@ export const alwaysOnMove = z.object({
   registryLogins: z.array(z.string()),
   /** Backup destinations that are copied for these rules, including keys and passphrases. */
   destinations: z.array(z.string()),
-  /** Webhooks that are copied to the host. They stay here too. */
+  /** Webhook channels that are copied to the host. They also remain on this computer. */
   channels: z.array(z.string()),
   /** Channels that cannot work on the host. */
   localChannels: z.array(z.object({ name: z.string(), why: z.string() })),
@@ -47,7 +47,7 @@ export const alwaysOnMove = z.object({
   alertRules: z.array(z.string()),
   /** Alert rules that were edited on the host, and keep the host's settings. */
   keptAlertRules: z.array(z.string()),
-  /** False if, after the move, a rule that fails on the host reaches no channel. */
+  /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),
   /** With `hostHasOwn` and `local`, the heartbeat stays on this computer. */
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
@@ -60,7 +60,7 @@ export const alwaysOnMove = z.object({
 })
 export type AlwaysOnMove = z.infer<typeof alwaysOnMove>
 
-/** A rule being moved to the host. Runs are part of its state: they record which commits were already tried. */
+/** A rule being moved to the host. Its runs are included because they record which commits were already tried. */
 export const movedRule = z.object({
   rule: automationRule,
   nextAt: z.iso.datetime().nullable(),

@@ -93,7 +93,7 @@ export const imagePrefix = z
   .max(200)
   .regex(
     /^(?:(?:localhost|[a-z0-9-]+(?:\.[a-z0-9-]+)+|[a-z0-9-]+(?=:))(?::\d{1,5})?(?:\/[a-z0-9]+(?:[._-]+[a-z0-9]+)*)*)?$/,
-    'Start with the registry and use only lowercase, such as registry.example.com/shop.',
+    'Enter a lowercase image prefix that starts with the registry, such as registry.example.com/shop.',
   )
 
 export const appVersion = z.object({
@@ -120,7 +120,7 @@ export const app = z.object({
   dockerfile: z.string().optional(),
   /** Whether new commits are deployed automatically. */
   autoDeploy: z.boolean(),
-  /** The full hash of the branch head when someone deployed a different commit. Auto-deploy skips it. */
+  /** The full hash of a commit that auto-deploy skips, because the user deliberately deployed a different commit. */
   skipped: z.string().optional(),
   /** The command that runs once before each new version. Empty if there is none. */
   before: z.string(),

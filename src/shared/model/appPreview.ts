@@ -35,8 +35,8 @@ export const previewSettings = z.object({
   most: z
     .number('Enter a number.')
     .int('Enter a whole number.')
-    .min(1, 'Allow at least 1.')
-    .max(50, 'Allow at most 50.')
+    .min(1, 'Allow at least 1 preview.')
+    .max(50, 'Allow at most 50 previews.')
     .default(3),
   /** Added or overridden variables. `{name}`, `{domain}` and `{branch}` expand to the preview's values. */
   env: z
@@ -62,7 +62,7 @@ export type PreviewSettings = z.infer<typeof previewSettings>
 
 /** Names of the resources that a preview shares with its app. */
 export const previewShares = z.object({
-  /** Variables that have the same value in both. */
+  /** Variables that have the same value in the preview and the app. */
   variables: z.array(z.string()),
   /** The subset of `variables` that point to a database. */
   dataVariables: z.array(z.string()),
@@ -73,7 +73,7 @@ export const previewShares = z.object({
   /** Excludes Traefik's network. */
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
-  /** The command that both run before a new version. Empty if there is none. */
+  /** The pre-deploy command, if the preview and the app use the same one. Otherwise empty. */
   before: z.string(),
   /** Resources that only the app has. */
   lacks: z.object({

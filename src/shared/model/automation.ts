@@ -63,7 +63,7 @@ const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertCursor = z.infer<typeof alertCursor>
 
 export const ruleProblem = z.object({
-  /** `unknown`: stored by an earlier or a later release. */
+  /** `unknown` is the fallback for values that another Swarmdeck release stored. */
   code: z
     .enum([
       'clusterUnreachable',
@@ -100,7 +100,7 @@ export const automationRule = z.object({
   overlap: z.enum(['skip', 'wait']).default('skip'),
   /** Who created the rule. */
   by: z.string(),
-  /** Who last edited, enabled or disabled the rule, and so owns it instead of its creator. */
+  /** The user who last edited, enabled or disabled the rule. If set, this user is the rule's owner. */
   changedBy: z.string().optional(),
   /** The owner's token. Null if the owner used no named token; missing in rules stored by earlier releases. */
   tokenId: z.string().nullable().optional(),
@@ -153,7 +153,7 @@ export const automationRun = z.object({
   detail: z.string(),
   /** The last lines of the run's log. */
   log: z.array(z.string()),
-  /** The output of its commands. Viewers do not get it. */
+  /** The output of the run's commands. Omitted for viewers. */
   results: z.array(commandResult).optional(),
   /** The failure may be temporary, so the commit will be retried. */
   again: z.boolean().optional(),
@@ -165,7 +165,7 @@ export const automationState = automationRule.extend({
   /** Null if the rule is disabled or has no schedule. */
   nextAt: z.iso.datetime().nullable(),
   last: automationRun.nullable(),
-  /** The last finished run failed. Unlike `last`, this holds while the next run is in progress. */
+  /** True if the last finished run failed. Unlike `last`, this does not change when the next run starts. */
   isFailing: z.boolean().optional(),
 })
 export type AutomationState = z.infer<typeof automationState>

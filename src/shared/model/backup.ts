@@ -88,7 +88,7 @@ export const backupManifest = z.object({
       labels: z.record(z.string(), z.string()),
     })
     .nullable(),
-  /** Where services mounted the volume, so that a restore finds its successor after a move. */
+  /** Where services mounted the volume. A restore uses this to find the new volume after a migration. */
   mounts: z.array(z.object({ service: z.string(), target: z.string() })).optional(),
   createdAt: z.iso.datetime(),
   /** Before compression. */
@@ -103,9 +103,12 @@ export const backupManifest = z.object({
   empty: z.boolean().optional(),
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
-  /** The last test of an earlier backup of the same data, carried forward because retention deletes that backup. */
+  /**
+   * The last test result of an earlier backup of the same data. It is copied here because retention deletes that
+   * backup.
+   */
   earlierTest: restoreTest.optional(),
-  /** The creation time of the last backup whose smaller size the user accepted. Carried forward, too. */
+  /** The creation time of the last backup whose smaller size the user accepted. Copied to each later backup. */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })
 export type BackupManifest = z.infer<typeof backupManifest>
@@ -119,11 +122,14 @@ interface Checks {
   readonly tested?: RestoreTest | undefined
 }
 
-/** Whether a backup counts: its file is intact, and its last test or restore did not fail. */
+/** A backup is usable if its file is intact and its last test or restore did not fail. */
 export const isUsable = (backup: Checks): boolean =>
   backup.fileProblem === undefined && backup.tested?.passed !== false
 
-/** How many usable backups of the same data are kept: the last `copies`, and all that are younger than `days`. */
+/**
+ * Keeps the latest `copies` usable backups of each volume or database, plus all backups from the last `days`
+ * days.
+ */
 export const retentionPolicy = z.object({
   copies: z.number().int().min(1).max(1000).default(7),
   days: z.number().int().min(0).max(3650).default(0),

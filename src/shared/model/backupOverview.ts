@@ -23,7 +23,10 @@ export const backupSummary = backupManifest
     /** `legacy`: made by a version that recorded no ids. Such a backup is never deleted automatically. */
     origin: z.enum(['rule', 'manual', 'legacy']).optional(),
     fileProblem: fileProblem.optional(),
-    /** Empty or much smaller than an earlier backup, and the user has not accepted that. */
+    /**
+     * True if the backup is empty or much smaller than an earlier one, until the user confirms that this is
+     * expected.
+     */
     undersized: z.boolean().optional(),
     /** The last full backup before an undersized one. Retention does not delete it. */
     protected: z.boolean().optional(),

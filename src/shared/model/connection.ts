@@ -223,7 +223,7 @@ export const linkState = z.discriminatedUnion('state', [
     attempt: z.number().int(),
     nextTryAt: z.iso.datetime().nullable(),
     error: appErrorData,
-    /** The other managers, once none of them could take over. */
+    /** Why each of the other managers could not be used. Set after failover has failed. */
     others: z.array(unusableManager).optional(),
   }),
   /** `nextTryAt` is null if a retry cannot help, for example after a wrong password or a changed host key. */
@@ -257,7 +257,7 @@ export const discoveredEndpoint = z.object({
   name: z.string(),
   address: z.string(),
   endpoint,
-  /** The id of a connection that already reaches it. */
+  /** The ID of the saved connection to this endpoint, if any. */
   savedAs: z.string().nullable(),
 })
 export type DiscoveredEndpoint = z.infer<typeof discoveredEndpoint>

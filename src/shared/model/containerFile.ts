@@ -25,7 +25,7 @@ export const containerFolder = z.object({
   missing: z.string().nullable(),
 })
 
-/** The browser has to hold the whole transfer. Use `docker cp` for anything larger. */
+/** Limited because the browser buffers the whole transfer. Use `docker cp` for anything larger. */
 export const MAX_TRANSFER_BYTES = 4 * 2 ** 30
 
 /** Larger sets of files must be uploaded as an archive. */

@@ -1,4 +1,4 @@
-// A way in which an action would separate a service from its data.
+// Describes how an action could make a service lose access to its data.
 import { z } from 'zod'
 
 export const dataRisk = z.object({

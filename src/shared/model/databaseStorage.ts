@@ -9,10 +9,13 @@ const dataMount = z.object({ type: z.string(), source: z.string(), target: z.str
 
 export const databaseStorage = z.object({
   kind: databaseKind,
-  /** If false, its volumes are copied as files. */
+  /** Whether the database is backed up with a dump. If false, its volumes are copied as files. */
   dumped: z.boolean(),
   whyNotDumped: z.string().nullable(),
-  /** The only volume that needs no file backup. Null if the service has several tasks, because a dump reads only one. */
+  /**
+   * The volume that the dump covers, which needs no file backup. Null if the service has several tasks, because a
+   * dump reads from only one task.
+   */
   dumpedVolume: z.string().nullable(),
   /** The data folder in the container. */
   folder: z.string(),
@@ -20,9 +23,9 @@ export const databaseStorage = z.object({
   mount: dataMount.nullable(),
   /** The target of `mount`, or the path where a volume must be mounted. */
   mountAt: z.string(),
-  /** A mount above the data folder that holds no data, because an anonymous volume hides it. */
+  /** A mount of a parent folder that receives no data, because an anonymous volume shadows it. */
   hiddenMount: dataMount.nullable(),
-  /** Set if `mount` is null. Names the right path. */
+  /** If `mount` is null, explains why and names the path to mount. */
   whyNoMount: z.string().nullable(),
   /** A path, relative to the root of the volume at `mountAt`, that exists if the volume holds a server's data. */
   marker: z.string(),

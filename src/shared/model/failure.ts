@@ -34,7 +34,7 @@ export const singlePoint = z.object({
   service: named.nullable(),
   /** A failure of any one of these nodes causes the outage. */
   nodes: z.array(named),
-  /** `down`: until the node is back. `interrupted`: until Docker has started it on another node. */
+  /** `down` lasts until the node recovers. `interrupted` lasts until Docker reschedules the service. */
   outcome: z.enum(['down', 'interrupted']),
   /** A clause, such as `auth_db runs on node4 only`. */
   text: z.string(),

@@ -110,7 +110,7 @@ export const machineFacts = z.object({
   }),
   /** The packet filter in use, as far as the SSH user can detect it. */
   firewall: z.enum(['ufw', 'firewalld', 'nft', 'iptables', 'none', 'unknown']),
-  /** The installed tools out of bash, python3, nc, busybox, socat, openssl, tar and others. */
+  /** Which of the relevant tools are installed, such as bash, python3, nc and tar. */
   tools: z.array(z.string()),
 })
 export type MachineFacts = z.infer<typeof machineFacts>

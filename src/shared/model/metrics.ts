@@ -10,10 +10,10 @@ export const nodeMetrics = z.object({
   at: z.iso.datetime(),
   /** 0 to 100, across all cores. */
   cpuPercent: z.number().nullable(),
-  /** 0 to 100 each. */
+  /** The usage of each core, from 0 to 100. */
   perCore: z.array(z.number()),
   cores: z.number().int(),
-  /** Over 1, 5 and 15 minutes. */
+  /** The load average over 1, 5 and 15 minutes. */
   load: z.tuple([z.number(), z.number(), z.number()]).nullable(),
   memoryUsed: bytes.nullable(),
   memoryTotal: bytes.nullable(),

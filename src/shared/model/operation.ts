@@ -85,12 +85,12 @@ export const operationState = z.enum([
 ])
 export type OperationState = z.infer<typeof operationState>
 
-/** What a command did in one task. The output can hold secrets, so only callers who may open a terminal get it. */
+/** The result of a command in one task. The output can contain secrets, so it requires terminal access. */
 export const commandResult = z.object({
   serviceName: z.string(),
   task: z.string(),
   node: z.string(),
-  /** Null while the command runs, if it was stopped, or if its end is unknown. */
+  /** Null if the command is still running, was stopped, or its exit was not observed. */
   exitCode: z.number().int().nullable(),
   /** The end of stdout and stderr, in the order received. */
   output: z.string(),

@@ -13,7 +13,7 @@ export const personDraft = z.object({
   role,
   /** Connection IDs. Null means all clusters, including those added later. */
   clusters: z.array(z.string().min(1)).min(1, 'Choose a cluster.').max(1000).nullable().default(null),
-  /** Stack names, deployed or not, in each of these clusters. Null also allows objects outside any stack. */
+  /** The stacks that the token is limited to. They do not have to exist yet. Null means no limit. */
   stacks: z.array(stackName).min(1, 'Choose a stack.').max(1000).nullable().default(null),
   /** Null if the token never expires. */
   expiresAt: z.iso.datetime().nullable().default(null),

@@ -102,7 +102,7 @@ export type ServiceHealth = z.infer<typeof serviceHealth>
 export const crashLoop = z.object({
   /** Restarts since the loop began. */
   restarts: z.number().int(),
-  /** Whether there may have been more: Swarm keeps only the latest tasks (task history limit). */
+  /** True if `restarts` is only a lower bound, because Swarm keeps a limited task history. */
   atLeast: z.boolean(),
   /** ISO time of the first exit. */
   since: z.string(),
@@ -180,19 +180,25 @@ export type Service = z.infer<typeof service>
 export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
-/** Marks a service that Swarmdeck has run as a job, because it no longer has 0 replicas afterward. */
+/**
+ * Marks a service that Swarmdeck has run as a job. After the first run, it can no longer be recognized by having
+ * 0 replicas.
+ */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
 export const hasJobLabel = ({ labels }: Pick<Service, 'labels'>): boolean =>
   labels[RUN_ONCE_LABEL] === 'true' || labels['swarm.cronjob.schedule'] !== undefined
 
-/** A regular service that is used as a job, in the style of swarm-cronjob: Docker never restarts it, and each restart is one run. */
+/**
+ * Whether a regular service is used as a job, as with swarm-cronjob. Its tasks are never restarted
+ * automatically, and each forced update runs it once.
+ */
 export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
   restart === 'none' &&
   !isJob({ mode }) &&
   ((mode.kind === 'replicated' && mode.replicas === 0) || hasJobLabel({ labels }))
 
-/** Stopping and starting such a service would run it outside its schedule. */
+/** Whether a run-once service is between runs. Stopping and starting it would trigger an unscheduled run. */
 export const isIdleRunOnce = (service: Service): boolean => service.running === 0 && isRunOnce(service)
 
 export const runsToCompletion = (service: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>

@@ -21,7 +21,7 @@ export const repair = z.object({
   note: z.string(),
   /** The problem, such as `Docker is not installed`. */
   finding: z.string(),
-  /** The server cannot join without it. If deselected, setup is blocked until someone applies it manually. */
+  /** True if the server cannot join without this fix. If the user deselects it, it must be applied manually. */
   needed: z.boolean(),
   chosen: z.boolean(),
 })

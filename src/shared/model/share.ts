@@ -168,7 +168,7 @@ export type MountedShare = z.infer<typeof mountedShare>
 type ShareSpace = Pick<MountedShare, 'totalBytes' | 'freeBytes'>
 
 const NEARLY_FULL_PERCENT = 90
-/** The last tenth of a large NAS can last for years. */
+/** A share with this much free space is not reported as nearly full, regardless of its percentage. */
 const PLENTY_FREE_BYTES = 100 * 1024 ** 3
 
 export const usedPercent = ({ totalBytes, freeBytes }: ShareSpace): number =>

@@ -43,7 +43,7 @@ const gitOrigin = gitLocation.extend({
 export type GitOrigin = z.infer<typeof gitOrigin>
 
 /**
- * The origin that a stack tracks, which is the one most recently read from Git. A rollback does not change it.
+ * Returns the Git origin that the stack tracks: the most recently fetched one. A rollback does not change it.
  * Undefined if the newest revision is not from Git.
  * @param revisions newest first
  */
@@ -182,7 +182,7 @@ export const adaptation = z.object({
   /** For a `build` key, the interpolated values for the image.build form. `context` is as written in the file. */
   build: z
     .object({
-      /** `text` in the form that Docker accepts. */
+      /** The image name from `text`, normalized for Docker. */
       image: z.string(),
       context: z.string(),
       dockerfile: z.string(),

@@ -135,7 +135,7 @@ export const nodeCertificate = z.object({
   until: z.iso.datetime().nullable(),
   /** Signed by the current root (from the node's TLSInfo; true for all nodes outside a rotation). */
   currentRoot: z.boolean(),
-  /** Why it could not be read. */
+  /** Why the certificate could not be read. */
   error: appErrorData.nullable(),
 })
 export type NodeCertificate = z.infer<typeof nodeCertificate>
@@ -201,7 +201,7 @@ export const recovery = z.object({
   /** Whether the swarm currently has a quorum. */
   quorum: z.boolean(),
   managers: z.array(managerDiagnosis),
-  /** Managers needed for a majority, and those that are up. */
+  /** The number of managers required for a quorum, and the number that are currently up. */
   needed: z.number().int(),
   up: z.number().int(),
   steps: z.array(

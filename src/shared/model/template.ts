@@ -17,7 +17,7 @@ export const templateField = z.object({
 })
 export type TemplateField = z.infer<typeof templateField>
 
-/** Who can get in right after the deploy, and what to do first. */
+/** Who can access the app right after it is deployed, and what the user should do first. */
 export const firstVisit = z.object({
   /**
    * `login`: needs a password from the form. `firstVisitor`: the first visitor creates the admin. `defaultLogin`: has a
@@ -51,13 +51,16 @@ export const templateEntry = z.object({
   /** Resource requirements, such as `1 GiB`. Empty if unknown or not applicable. */
   memory: z.string(),
   storage: z.string(),
-  /** The web UI, with the port to suggest if there is no domain. Null if there is none or the files expose it. */
+  /**
+   * The template's web UI, and the port to suggest if there is no domain. Null if there is no web UI or the stack
+   * files already expose it.
+   */
   site: z.object({ port: z.number().int(), domain: z.enum(['needed', 'optional']) }).nullable(),
   /** The nodes that can hold the stack's data. Null if it has no data. */
   place: z.enum(['any', 'manager']).nullable(),
   fields: z.array(templateField),
   firstVisit,
-  /** The objects that the template defines. Null if its files are read only when it is used. */
+  /** The objects that the template creates. Null if the template's files are loaded on demand. */
   creates: z
     .object({ services: z.array(z.string()), volumes: z.number().int(), secrets: z.number().int() })
     .nullable(),

@@ -23,7 +23,7 @@ export function stripResponse({ name, method }: NamedMethod, response: unknown):
 
 /** A batch takes about 20 ms. */
 const BATCH_SIZE = 2_000
-/** For each method, the items of frozen lists that had nothing to strip. */
+/** Caches, per method, the immutable list items that are known to need no stripping. */
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
 /** Yields to the event loop between batches of a long list. A frozen list signals that its items never change. */

@@ -10,7 +10,10 @@ const NFS_DEVICE = new RegExp(String.raw`^(?:${HOST}|([0-9a-f]*:[0-9a-f]*:[0-9a-
 const SMB = new RegExp(String.raw`^(smb:|cifs:)?//(?:([^/]+)@)?${HOST}(?::(\d+))?/+([^/].*?)/*$`, 'i')
 const FSTAB = /^(\S+)\s+\S+\s+(nfs4?|cifs|smb3|smbfs)(?:\s+(\S+))?(?:\s+\d+){0,2}$/
 const MOUNT_COMMAND = /^(?:[$#]\s+)?(?:sudo\s+)?mount(?:\.\w+)?\s+(.*)$/
-/** Only mount(8) and its helpers understand these. Docker passes options straight to the kernel, which would refuse them. */
+/**
+ * Options that only mount(8) and its helpers understand. Docker passes options directly to the kernel, which
+ * rejects these.
+ */
 const HELPER_OPTION =
   /^(?:defaults|_netdev|(?:no)?auto|nofail|(?:no)?users?|guest|bg|fg|x-.*|(?:comment|cred|credentials|retry|addr)=.*)$/
 
@@ -98,7 +101,7 @@ function withOptions(device: ParsedShare | null, options: string): ParsedShare |
   return extra.length === 0 ? share : { ...share, extra: extra.join(',') }
 }
 
-/** Null if the option has no field of its own. */
+/** Returns null if the option does not correspond to a share field. */
 function applyOption(share: ParsedShare, option: string): ParsedShare | null {
   const [, key = '', value = ''] = /^([^=]*)=?(.*)$/.exec(option) ?? []
   if (key === 'ro' || key === 'rw') return { ...share, readOnly: key === 'ro' }

@@ -41,7 +41,7 @@ export const maskMountError = (text: string): string => text.replace(passwordInM
 /** Masks `password=` and `pass=` within one option's value. */
 export const maskOptionValue = (value: string, mask = '…'): string =>
   value.replace(passwordInOptions, (match, name: string) => {
-    // A placeholder hides nothing, so the options after it must survive even if they are unknown.
+    // If the password is already a placeholder, preserve all options after it, including unknown ones.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
     return `${name}${mask}${maskOptionValue(rest, mask)}`
   })

@@ -73,7 +73,7 @@ function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
   }
 }
 
-/** Both the kernel's and Go's name for an architecture match. */
+/** Returns both the kernel's and Go's name for an architecture, such as `x86_64` and `amd64`. */
 export function architectureAliases(architecture: string): readonly string[] {
   const pairs: Readonly<Record<string, string>> = {
     x86_64: 'amd64',

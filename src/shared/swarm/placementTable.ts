@@ -156,7 +156,7 @@ function suggestRemedies(
   if (hasData && isNodeLost) {
     found.push({
       title: 'Restore its data on another node',
-      detail: `Its volume ${volumes.join(', ')} stays on the node where it ran. A restore loads a backup on another node and moves the service there.`,
+      detail: `The volume ${volumes.join(', ')} stays on its original node. Restore a backup on another node to move the service there.`,
       button: { label: 'Restore on another node…', does: { open: 'restore', name } },
     })
   }
@@ -165,7 +165,7 @@ function suggestRemedies(
   if (inactive !== undefined) {
     found.push({
       title: `Make ${inactive.hostname} active again`,
-      detail: 'It can run the task immediately, and will also accept tasks from other services.',
+      detail: 'The node can run the task immediately, and will also accept tasks from other services.',
       button: {
         label: 'Activate…',
         does: {
@@ -200,7 +200,7 @@ function suggestRemedies(
   if (down !== undefined) {
     found.push({
       title: `Start ${down.hostname} again`,
-      detail: 'It passes every other rule and gets the task as soon as it is ready.',
+      detail: 'The node meets all other requirements, and will run the task as soon as it is ready.',
       button: { label: `Open ${down.hostname}`, does: { open: 'node', name: down.id } },
     })
   }
@@ -250,7 +250,8 @@ function suggestRemedies(
   if (mode.kind === 'replicated' && running > 0 && running < mode.replicas) {
     found.push({
       title: `Run ${running} ${running === 1 ? 'replica' : 'replicas'}`,
-      detail: 'The service then has all its replicas. Running replicas are not affected.',
+      detail:
+        'Scales the service down to the replicas that are already running. Those replicas are not affected.',
       button: {
         label: `Scale to ${running}…`,
         does: { kind: 'service.scale', service: name, replicas: running, from: mode.replicas },

@@ -22,6 +22,6 @@ export const pathSegments = (path: string): string[] =>
     .split(/[\\/:]/)
     .filter((name) => name !== '')
 
-/** Node on Windows cannot listen on a socket file, so this returns a named pipe that is just as unique. */
+/** Returns a named pipe derived from the path on Windows, where Node.js cannot listen on a socket file. */
 export const toSocketPath = (path: string, platform: string): string =>
   platform === 'win32' ? `\\\\.\\pipe\\${pathSegments(path).join('-')}` : path

@@ -17,7 +17,7 @@ export function fastParse(schema: z.ZodType, value: unknown): z.ZodSafeParseResu
   const compiledSchema = compiled.get(schema)
   if (compiledSchema !== undefined) return compiledSchema.safeParse(value)
   const startedAt = performance.now()
-  // Otherwise zod generates code for every nested object on first use, which takes longer than parsing a small value.
+  // `jitless` stops zod from generating code on first use, which takes longer than parsing a small value.
   const parsed = schema.safeParse(value, { jitless: true })
   const used = usage.get(schema) ?? { calls: 0, ms: 0 }
   usage.set(schema, used)

@@ -1,6 +1,6 @@
 import { AppError } from '../errors.ts'
 
-/** The current value of a stream that starts with one. */
+/** Returns the first value of a stream. */
 export async function firstOf<T>(stream: AsyncIterable<T>): Promise<T> {
   for await (const value of stream) return value
   throw new AppError('cancelled', 'The request was canceled.')

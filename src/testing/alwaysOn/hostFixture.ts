@@ -74,7 +74,7 @@ export async function openInstance(deps: Partial<AppDeps> = {}) {
     requests,
     network,
     client: localClient(contract, app.handlers, app.context.caller),
-    /** Copies what a killed process would leave behind. @returns the home folder of the copy */
+    /** Simulates a crash by copying the instance's files as they are now. Returns the home folder of the copy. */
     snapshot: (): string => {
       const copy = mkdtempSync(join(tmpdir(), 'swarmdeck-test-'))
       const filter = (path: string) => /^(?:data|swarmdeck\.db(?:-wal)?)$/.test(basename(path))

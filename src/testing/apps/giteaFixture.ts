@@ -19,7 +19,7 @@ export interface Gitea {
 }
 
 const password = 'open-sesame-1'
-/** The lab runs as root, but Gitea refuses to. */
+/** Gitea runs as `nobody`, because it refuses to run as root. */
 const NOBODY_UID = 65_534
 
 export async function startGitea(program: string, users: readonly string[]): Promise<Gitea> {

@@ -36,7 +36,7 @@ export function service(
   return { raw: { ID: model.id, Spec }, model }
 }
 
-/** @param running the services whose containers use it */
+/** @param running the services whose containers use the volume */
 export const volume = (
   name: string,
   node: string,
@@ -59,7 +59,7 @@ export const volume = (
 })
 
 interface Conditions {
-  /** In addition to a running task for each running container. */
+  /** Extra tasks. A running task is already created for each running container. */
   readonly tasks?: readonly Task[]
   readonly down?: string
   /** A node that is ready, but whose volumes cannot be read. */

@@ -85,7 +85,7 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   return lab
 }
 
-/** Where `addExport` puts its exports. They are for NFS version 3, because they are outside of the root export. */
+/** The folder that `addExport` uses. It is outside the NFSv4 root export, so its exports require NFSv3. */
 const EXTRA_EXPORTS = '/srv/extra'
 
 /** Exports a new, empty file system of 32 MiB until the next `cleanVm`. @returns its path */
@@ -111,7 +111,7 @@ export function resetServers(): void {
   inVm('sh', '-c', script.join('; '))
 }
 
-/** Starting the docker CLI takes seconds here, so a node that is already clean is recognized by its folders. */
+/** Checks Docker's folders first to skip clean nodes, because starting the Docker CLI takes seconds in the VM. */
 const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',
   'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',
@@ -136,5 +136,5 @@ const onNode = (node: number, script: string): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
 
 export const VM_TIMEOUT_MS = 480_000
-/** Has a shell, and is preloaded in the VM. */
+/** An image that has a shell and is preloaded in the VM. */
 export const image = 'registry.lab:5000/web:1.0'

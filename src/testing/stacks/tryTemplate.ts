@@ -27,7 +27,7 @@ export interface TrialOptions {
 
 export interface TrialResult {
   readonly outcome: 'works' | 'notHealthy' | 'noResponse'
-  /** The state of the tasks and their logs, if it does not work. */
+  /** The task states and logs, if the template failed. */
   readonly report: string
 }
 
@@ -113,7 +113,7 @@ function adaptToLab(source: StackSource, image: string | undefined): StackSource
           mode: 'host',
         }
       })
-      // A host port has room for one task.
+      // Only one task per node can bind a host port.
       if (service.deploy.replicas !== undefined) service.deploy.replicas = 1
     }
     return { ...file, text: stringify(compose, { aliasDuplicateObjects: false }) }
@@ -121,7 +121,10 @@ function adaptToLab(source: StackSource, image: string | undefined): StackSource
   return { ...source, files }
 }
 
-/** The ids of the tasks if every service has all of its tasks running, else ''. Swarm reports a task as running only once it is healthy. */
+/**
+ * Returns the task IDs if all tasks of every service are running, or an empty string otherwise. Swarm reports a
+ * task as running only once it is healthy.
+ */
 function findHealthyTasks(serviceCount: number): string {
   const replicas = tryOn(1, 'docker', 'stack', 'services', STACK, '--format', '{{.Replicas}}').split('\n')
   if (replicas.filter((each) => /^([1-9]\d*)\/\1\b/.test(each)).length !== serviceCount) return ''
@@ -129,7 +132,7 @@ function findHealthyTasks(serviceCount: number): string {
   return ids.split('\n').toSorted().join()
 }
 
-/** Null if it responds with a page, a redirect or a request to log in. Always connects to the lab's node. */
+/** Requests the URL from the lab's node. Returns null if the response is a page, a redirect or a login prompt. */
 function checkUrl(url: string): Promise<string | null> {
   const { protocol, host, port, pathname } = new URL(url)
   const options = {
