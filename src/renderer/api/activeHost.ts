@@ -27,7 +27,7 @@ interface Connected {
   readonly desktop: Desktop | null
 }
 
-/** Connects the page to the Swarmdeck that this window shows. */
+/** Connects the page to the selected Swarmdeck instance, either local or on the always-on host. */
 export function connectToActiveHost(): Connected {
   const local = connectApi()
   const desktop = window.swarmdeckWire === undefined ? null : { client: local.desktop, wire: local.wire }
@@ -46,13 +46,13 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
 }
 
 /**
- * Each window keeps its own choice across reloads, in session storage. Local storage holds the choice of the window that was used
- * last, which a new window and the next start inherit.
+ * Returns this window's selected host, which session storage preserves across reloads. A new window falls
+ * back to local storage, which holds the selection of the most recently used window.
  */
 export function restoreChoice(page: Page): string | null {
   const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
   page.sessionStorage.setItem(STORAGE_KEY, name ?? '')
-  // A Cmd-click on macOS reaches a window without focusing it.
+  // Also listen for pointerdown, because a Cmd-click on macOS does not focus the window.
   for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => shareChoice(page))
   return name
 }

@@ -2,7 +2,7 @@
 export const address = {
   welcome: '/',
   settings: '/settings',
-  /** Without `page`, the setup's state determines the page. */
+  /** If `page` is omitted, the wizard opens the page that matches the setup's current state. */
   setup: (setupId: string, page?: 'machines' | 'check') =>
     `/setup/${encodeURIComponent(setupId)}${page === undefined ? '' : `/${page}`}`,
   overview: (connectionId: string) => clusterPath(connectionId, 'overview'),
@@ -49,7 +49,7 @@ export const address = {
   restoreStack: (connectionId: string, stack: string, revision: string) =>
     clusterPath(connectionId, 'stacks', stack, 'history', revision),
   editStack: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack, 'edit'),
-  /** The deploy plan for the repository's latest commit. @param prunes also shows what would be removed */
+  /** The deploy plan for the repository's latest commit. @param shouldPrune also lists the services to remove */
   newestPlan: (connectionId: string, stack: string, prunes = false) =>
     `${clusterPath(connectionId, 'stacks', stack, 'edit')}?step=plan&files=newest${prunes ? '&prune=yes' : ''}`,
   /** The form for a stack's repository, branch and path. */
@@ -60,7 +60,7 @@ export const address = {
   app: (connectionId: string, app: string) => clusterPath(connectionId, 'apps', app),
   appLogs: (connectionId: string, app: string) => clusterPath(connectionId, 'apps', app, 'logs'),
   storage: (connectionId: string) => clusterPath(connectionId, 'storage'),
-  /** The plus sign avoids a conflict, because volume names cannot start with it. */
+  /** Volume names cannot start with a plus sign, so `+new` never collides with a volume's URL. */
   newVolume: (connectionId: string) => clusterPath(connectionId, 'storage', '+new'),
   shares: (connectionId: string) => clusterPath(connectionId, 'storage', '+shares'),
   backups: (connectionId: string) => clusterPath(connectionId, 'storage', '+backups'),

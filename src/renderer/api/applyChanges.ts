@@ -28,7 +28,7 @@ export interface ClusterObjects {
 export interface SnapshotState {
   readonly shown: ClusterObjects
   readonly next: ClusterObjects | null
-  /** Whether `shown` was complete at least once. */
+  /** True once the initial load has finished. */
   readonly synced: boolean
   readonly asOf: string | null
   readonly link: LinkState | null
@@ -65,7 +65,7 @@ export function applyChanges(state: SnapshotState, changes: readonly ClusterChan
   return joined(changes).reduce(applyChange, state)
 }
 
-/** Merges consecutive additive changes, because applying each change copies the maps. */
+/** Merges consecutive changes that remove nothing. This saves work, because each applied change copies the maps. */
 function joined(changes: readonly ClusterChange[]): readonly ClusterChange[] {
   const all: ClusterChange[] = []
   for (const change of changes) {
@@ -102,8 +102,8 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // Show partial data only if there is nothing else. A previous snapshot is better, and so is the service list that a
-  // large swarm sends ahead of its tasks.
+  // While loading, keep showing the previous snapshot (or the service list, which a large swarm sends before
+  // its tasks). Show partially loaded data only if neither exists.
   const hasOlder =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (filling && hasOlder) return { ...state, ...envelope, next: objects }
@@ -183,7 +183,7 @@ export function* allTasks(groups: ReadonlyMap<string, readonly Task[]>): Iterabl
   for (const tasks of groups.values()) yield* tasks
 }
 
-/** Rebuilds only the groups that a touched task is in or was in; the others keep their identity. */
+/** Rebuilds only the groups with changed tasks. The other groups keep the same array reference. */
 function regroup(
   groups: ReadonlyMap<string, readonly Task[]>,
   touched: readonly TouchedTask[],

@@ -31,7 +31,7 @@ const stateOf = { connecting: 'connecting', open: 'open', lost: 'reconnecting', 
 /**
  * Connects over IPC in the desktop app, and over a WebSocket otherwise. While disconnected, queries and streams wait for
  * the next connection. Commands fail immediately with `rpc.disconnected`, because applying a change a minute after the
- * click would surprise the user. They only wait for the initial connection.
+ * click would surprise the user. The exception is startup, when commands wait for the first connection.
  */
 export function connectApi(open: TransportOpener = chooseTransport(window)): ConnectedApi {
   const connection = createReconnectingTransport(open)

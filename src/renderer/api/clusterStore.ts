@@ -12,7 +12,7 @@ import type { TransportStatus } from './transportStatus.ts'
 export interface ClusterSnapshot extends ClusterObjects {
   readonly connection: Connection
   readonly link: LinkState
-  /** Whether everything was read at least once; until then lists may be incomplete. */
+  /** True once the initial load has finished. Until then, the lists may be incomplete. */
   readonly synced: boolean
   /** Whether updates are currently arriving. If false, `asOf` is the time of the data. */
   readonly live: boolean
@@ -24,7 +24,7 @@ export interface ClusterSnapshot extends ClusterObjects {
 export interface ClusterStore extends LiveValue<ClusterSnapshot> {
   /** Keeps the state live until the returned function is called. */
   acquire(): () => void
-  /** Applies this cluster's entry from the connection list. */
+  /** Updates the store when this cluster's entry in the connection list changes. */
   setConnection(connection: Connection, link: LinkState): void
   /** Reopens the stream and reloads the state after an error. */
   restart(): void
@@ -69,7 +69,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const unsubscribeTransport = wire.subscribe(publish)
 
   function buildSnapshot(): ClusterSnapshot {
-    // The stream's connection state is in sync with its data. Without a stream, the connection list is more current.
+    // Prefer the connection state from the stream, which matches the data. Fall back to the connection list.
     const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
     const problem = state.problem ?? streamError
     return {

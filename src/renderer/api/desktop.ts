@@ -1,4 +1,4 @@
-// The page's access to the Electron shell. It always goes to this computer, even while the window shows an always-on host.
+// The client for the Electron shell. Calls always go to this computer, even while the window shows an always-on host.
 import { createContext, useContext } from 'react'
 import type { DesktopContract } from '../../shared/contract/desktop.ts'
 import type { Client } from '../../shared/contract/index.ts'

@@ -17,7 +17,7 @@ export interface FollowOptions<T> {
 const INITIAL_RETRY_DELAY_MS = 500
 const MAX_RETRY_DELAY_MS = 15_000
 
-/** Follows until the returned function is called. */
+/** Subscribes to the stream and returns an unsubscribe function. */
 export function followStream<T>({ open, onItem, onError, wire }: FollowOptions<T>): () => void {
   const stop = new AbortController()
   void keepOpen()

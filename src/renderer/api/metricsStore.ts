@@ -18,7 +18,7 @@ export interface LiveMetrics {
   readonly nodes: ReadonlyMap<string, NodeMetrics>
   readonly services: ReadonlyMap<string, ServiceMetrics>
   readonly tasks: ReadonlyMap<string, TaskMetrics>
-  /** The reason for each node that has no metrics. */
+  /** The error for each node whose metrics could not be read. */
   readonly missing: ReadonlyMap<string, AppErrorData>
   /** Up to 15 minutes of samples per node, collected while the stream was open. */
   readonly trends: ReadonlyMap<string, readonly TrendPoint[]>
@@ -114,7 +114,7 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
   }
 }
 
-/** @param now on the renderer's clock */
+/** @param now the current time on the renderer's clock */
 export function withReading(before: LiveMetrics, reading: ClusterMetrics, now: number): LiveMetrics {
   const at = Date.parse(reading.at)
   return {

@@ -79,7 +79,7 @@ export const nodeInspectQuery = (client: Client, connectionId: string, id: strin
     queryFn: ({ signal }) => client.nodes.inspect({ connectionId, node: id }, { signal }),
   })
 
-/** The impact if the node failed now. Polled, because changes to other nodes affect it without invalidating it. */
+/** The predicted impact of this node failing. Polled, because changes to other nodes do not invalidate the query. */
 export const nodeFailureQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.node(connectionId, id), 'failure'],
@@ -135,7 +135,7 @@ export const swarmDetailsQuery = (client: Client, connectionId: string) =>
     queryFn: ({ signal }) => client.swarm.details({ connectionId }, { signal }),
   })
 
-/** Which managers are up, and what to do about the others. */
+/** The status of each manager, with recovery advice for unreachable managers. */
 export const recoveryQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.swarm(connectionId), 'recovery'],

@@ -50,7 +50,7 @@ export const createRelayedTransport =
           const data = errorData(error)
           const failure = AppError.fromData(data)
           onError(data)
-          // Stop retrying, because repeated failed logins can get this computer banned.
+          // Treat permanent errors as `rpc.forbidden` to stop retries. Repeated failed logins can get this computer banned.
           reject(isTransient(failure) ? failure : new AppError('rpc.forbidden', data.message))
         })
         .finally(close)

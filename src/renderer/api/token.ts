@@ -3,8 +3,8 @@
 const key = 'swarmdeck.token'
 
 /**
- * Returns the token from the URL and removes it there, or else the stored token, or null. A start page that accompanies
- * the token (`?page=/c/…`) becomes the new fragment.
+ * Moves the token from the URL to local storage and returns it. Falls back to the stored token, or null.
+ * If the URL also names a start page (`?page=/c/…`), navigates to that page.
  */
 export function takeToken(page: Pick<Window, 'location' | 'history' | 'localStorage'>): string | null {
   const { location, history, localStorage } = page

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useClient } from './ApiProvider.tsx'
 import { backgroundQuery } from './queries.ts'
 
-/** Names the other process that does this work, such as `the browser host`. Null if this process does or will do it. */
+/** Returns the name of the process that runs background jobs, such as `the browser host`. Null if no other process runs them. */
 export function useBackgroundOwner(): string | null {
   const { data } = useQuery(backgroundQuery(useClient()))
   if (data === undefined || data.here || data.by === null) return null

@@ -48,7 +48,7 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     )
     .map(({ id }) => id)
     .join()
-  // Only an effect dependency: a manual refresh or a finished action triggers a new scan.
+  // Changes after a manual refresh or a finished action, which reruns the effect and starts a new scan.
   const trigger = `${round} ${changes}`
   useEffect(() => {
     const stop = new AbortController()

@@ -37,7 +37,7 @@ export function openWebSocketTransport(
     socket.addEventListener('close', (event) => {
       signal.removeEventListener('abort', onAbort)
       listeners.emitClose(event.reason === '' ? 'Swarmdeck is not responding' : event.reason)
-      // This has no effect if the socket had already opened.
+      // If the socket had already opened, the promise is resolved and this rejection is ignored.
       void diagnoseFailure(token, page).then(reject)
     })
   })

@@ -1,4 +1,4 @@
-// Turns the roles into CSS variables for both schemes and points Mantine's own variables at them.
+// Defines a CSS variable for each color role in light and dark mode, and maps Mantine's variables to them.
 import type { CSSVariablesResolver } from '@mantine/core'
 import { roles } from './roles.ts'
 

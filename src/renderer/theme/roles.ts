@@ -1,4 +1,4 @@
-// The light and dark color of every role. Components refer to roles instead of literal colors.
+// Semantic colors ("roles") for light and dark mode. Components use these instead of literal colors.
 
 interface ColorPair {
   readonly light: string

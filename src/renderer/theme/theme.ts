@@ -217,7 +217,7 @@ export const theme = createTheme({
         shadow: 'md',
         transitionProps: { transition: 'pop', duration: 120 },
         offset: 4,
-        // The placeholder is a focusable child that a menu may not have (axe: aria-required-children).
+        // Mantine's focus placeholder is not a valid ARIA menu child (axe rule aria-required-children).
         withInitialFocusPlaceholder: false,
       },
       classNames: {

@@ -43,12 +43,12 @@ export interface ConfirmFormProps {
   readonly blocked?: string | null
   /** Disables the confirm button without a reason, for example while loading or while a field shows an error. */
   readonly waiting?: boolean
-  /** The button is only waiting for a response. Pressing Enter queues the confirmation. */
+  /** True while the preview is loading. Pressing Enter then confirms as soon as it has loaded. */
   readonly pending?: boolean
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
-  /** Shown below the error, for ways to continue despite it. */
+  /** Shown below the error, for example an option to continue anyway. */
   readonly afterError?: ReactNode
   /** Fields that affect the intro and consequences. They come first so that they do not move when that text changes. */
   readonly fields?: ReactNode

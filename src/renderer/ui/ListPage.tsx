@@ -5,7 +5,7 @@ import { DataTable, type DataTableProps } from './table/DataTable.tsx'
 export interface ListPageProps<Row extends object>
   extends Omit<DataTableProps<Row>, 'label'>, LoadErrorProps {
   readonly title: string
-  /** Names the table and its saved column choice. Defaults to the title. */
+  /** The table's accessible name, and the storage key for its hidden columns. Defaults to the title. */
   readonly label?: string
   /** Changing it remounts only the table, for example to apply new column defaults. */
   readonly tableKey?: string

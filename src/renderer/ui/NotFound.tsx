@@ -1,4 +1,4 @@
-// The page for a missing object. If it was just removed from this app, redirects to its list.
+// The page for an object that does not exist. Redirects to the list if the user just removed the object.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link, Navigate } from 'react-router'

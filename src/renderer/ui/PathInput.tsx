@@ -16,14 +16,14 @@ export interface PathInputProps extends Pick<TextInputProps, 'description' | 'er
   readonly 'data-autofocus'?: boolean | undefined
 }
 
-/** Null in a browser, and while the window shows an always-on host: paths then refer to another machine. */
+/** Returns the native file picker. Null in a browser or for an always-on host, whose paths are on another machine. */
 export function usePathChooser(): DesktopClient['choosePath'] | null {
   const desktop = useDesktop()
   return useActiveHost() === null && desktop !== null ? desktop.client.choosePath : null
 }
 
 const BUTTON_WIDTH_PX = 76
-/** A repository field can also hold a URL, which is no use to the chooser. */
+/** Distinguishes local paths from URLs, which the file picker cannot open. */
 const ABSOLUTE_PATH = /^(?:[~/\\]|[a-z]:[/\\])/i
 
 export function PathInput({ kind, onChange, suggestions, error, ...props }: PathInputProps) {
@@ -67,7 +67,7 @@ export function PathInput({ kind, onChange, suggestions, error, ...props }: Path
   )
 }
 
-/** A placeholder in the home folder leads to hidden folders such as `~/.ssh`, which are hard to reach in a chooser. */
+/** Returns the picker's initial path. Falling back to the placeholder helps users reach hidden folders such as `~/.ssh`. */
 function startPath(value: string, placeholder = ''): string | undefined {
   if (ABSOLUTE_PATH.test(value)) return value
   return placeholder.startsWith('~/') ? placeholder : undefined

@@ -30,13 +30,13 @@ export interface SimpleTableProps<Row> {
   readonly columns: readonly (SimpleColumn<Row> | false)[]
   readonly rowId: (row: Row) => string | number
   readonly rowProps?: (row: Row) => Pick<ComponentProps<'tr'>, 'aria-current'> & DataAttributes
-  /** How long text behaves. By default it wraps between words. */
+  /** How to handle text that does not fit its cell. By default, it wraps between words. */
   readonly overflow?: 'break' | 'nowrap' | 'ellipsis'
   readonly alignTop?: boolean
   /** Uses the secondary text color, except in row headers. */
   readonly muted?: boolean
   readonly stickyHeader?: boolean
-  /** Wraps the table in a region of this name that scrolls sideways, also by keyboard. */
+  /** If set, wraps the table in a focusable, horizontally scrolling region with this accessible name. */
   readonly scrollLabel?: string
   /** A sentence that replaces the table if there are no rows. */
   readonly empty?: ReactNode

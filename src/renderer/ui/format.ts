@@ -8,7 +8,7 @@ const exactFormat = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', time
 
 const binaryUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
-/** `18 GiB`, `1.5 MiB`, `0 B`; one decimal under 10. */
+/** Formats a size as `18 GiB`, `1.5 MiB` or `0 B`. Values under 10 keep one decimal. */
 export function formatBytes(bytes: number): string {
   let value = bytes
   let unit = 0
@@ -67,14 +67,14 @@ export function formatClock(iso: string): string {
   return isToday ? clockFormat.format(at) : `${dayFormat.format(at)}, ${clockFormat.format(at)}`
 }
 
-/** `1,284,112`. */
+/** Adds thousands separators, as in `1,284,112`. */
 export const formatCount = (value: number): string => countFormat.format(value)
 
 /** `1 task`, `4 tasks`. Pass `plural` for irregular nouns. */
 export const formatPlural = (count: number, singular: string, plural = `${singular}s`): string =>
   `${formatCount(count)} ${count === 1 ? singular : plural}`
 
-/** `node1, node2 and node3`. */
+/** Joins names as `node1, node2 and node3`. */
 export function formatList(names: readonly string[], max = Infinity): string {
   if (names.length > max) return formatList([...names.slice(0, max - 1), `${names.length - max + 1} more`])
   if (names.length <= 1) return names[0] ?? ''

@@ -1,5 +1,5 @@
-// Ctrl-click, Cmd-click and middle click for elements that lead to a page but cannot be links: table rows, tabs and SVG shapes.
-// Such an element names its page in `data-href` and handles the plain click itself.
+// Opens a new window on Ctrl-click, Cmd-click or middle-click for elements that cannot be links, such as table
+// rows, tabs and SVG shapes. These elements set `data-href` and handle normal clicks themselves.
 
 const MIDDLE_BUTTON = 1
 

@@ -1,4 +1,4 @@
-// Keeps the control in use from moving when content above it changes. The top edge of the dialog moves instead.
+// When a dialog's content changes height, shifts the dialog so that the active control stays in place.
 import { useEffect, useRef, type RefObject } from 'react'
 
 /** The minimum distance between the dialog and the window edge. */
@@ -45,7 +45,7 @@ export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
     dialog.addEventListener('keydown', setAnchor)
     return () => {
       observer.disconnect()
-      // Other content may replace the form in the same dialog. A dialog that closes is removed as a whole.
+      // Reset the offset, because the dialog may stay open with different content.
       dialog.style.translate = ''
       dialog.removeEventListener('pointerdown', setAnchor)
       dialog.removeEventListener('keydown', setAnchor)

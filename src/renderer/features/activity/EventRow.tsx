@@ -1,4 +1,4 @@
-// One cluster event, with a link to its object if that still exists.
+// Shows one cluster event. Links to the affected service, stack or node if it still exists.
 import { useState, type ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -35,7 +35,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
         ? state.servicesById.has(actorId)
         : type === 'node' && state.nodesById.has(actorId),
   )
-  // The event for a joining node has no name, but the cluster state may have it by now.
+  // A node's join event has no hostname, so look it up in the cluster state.
   const hostname = useClusterSelect((state) => state.nodesById.get(actorId)?.hostname)
   if (event.action === 'gap') return <Gap event={event} />
   const name = actorName || hostname || shortId(actorId)

@@ -1,4 +1,4 @@
-// Cluster events and Swarmdeck actions by day, newest first. A chart marker can link to one of them.
+// Lists cluster events and Swarmdeck actions by day, newest first. Chart markers can link to an entry.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
 import { useClusterSelect, type ClusterSnapshot } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
@@ -9,7 +9,7 @@ import { groupByDay, type TimelineEntry } from './timeline.ts'
 import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
-/** One change emits several events, a few seconds apart. */
+/** Entries this close to the linked time are highlighted, because one change emits events over several seconds. */
 const MATCH_WINDOW_MS = 20_000
 
 export interface TimelineProps {

@@ -95,7 +95,7 @@ export function ClusterPage() {
   )
 }
 
-// Warns that new managers are sent to a restored manager's old address, and offers to update it.
+// Warns that Docker still gives new managers the address from before a restore, and offers to update it.
 
 function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: OldAddress }) {
   const act = useActionDialog()
@@ -119,7 +119,7 @@ function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: 
   )
 }
 
-/** Nodes on a less common Docker version are listed by name, up to this many. */
+/** The maximum number of nodes to list by name next to a Docker version. */
 
 const MAX_NAMED_NODES = 3
 

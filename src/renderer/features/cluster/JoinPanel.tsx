@@ -95,9 +95,9 @@ export function describeExtraManager(managers: number): string {
   const next = managers + 1
   if (next > 7) return 'more than 7 managers add little and slow down every change'
   if (toleratedFailures(next) === toleratedFailures(managers))
-    return `a ${ordinal(next)} adds no fault tolerance, so aim for ${next + 1}`
+    return `a ${ordinal(next)} manager adds no fault tolerance, so aim for ${next + 1}`
   const lost = toleratedFailures(next)
-  return `with a ${ordinal(next)}, ${lost} can fail`
+  return `with a ${ordinal(next)} manager, ${lost} can fail`
 }
 
 // The full token is fetched only to show or copy it, and is never cached.

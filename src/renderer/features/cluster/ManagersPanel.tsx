@@ -139,7 +139,7 @@ export interface ManagerRow {
   readonly zone: string | null
 }
 
-/** The first of these labels that is set gives the zone. */
+/** Node labels that specify a zone, in order of precedence. */
 const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/zone', 'rack', 'region']
 
 /** @param links node connections by node ID, or null while loading */

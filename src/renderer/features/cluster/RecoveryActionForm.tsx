@@ -10,7 +10,7 @@ import { validateAction } from '../actions/validateAction.ts'
 
 export interface RecoveryActionFormProps {
   readonly connectionId: string
-  /** The action without its key and address. */
+  /** The action's fields, excluding the unlock key and advertise address. */
   readonly base: Readonly<Record<string, string>>
   readonly control: DialogControl
   readonly confirm: string
@@ -45,7 +45,7 @@ export function RecoveryActionForm(props: RecoveryActionFormProps) {
     >
       <TextInput
         label="Advertise address"
-        description="Other nodes connect to this address. Leave empty to use the previous address if possible, or else the node's own."
+        description="Other nodes connect to this address. If empty, Swarmdeck uses the previous address, or the node's current address if that is unavailable."
         placeholder={defaultAddress}
         {...form.text('advertiseAddr')}
         {...monoText}

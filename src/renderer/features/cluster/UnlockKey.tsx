@@ -19,7 +19,7 @@ export interface UnlockKeyProps {
   readonly onClose: () => void
   /** If true, the user must confirm that the key is stored before closing. */
   readonly isNew?: boolean
-  /** The setup that created the swarm. Its copy of the key is used if no manager can provide one. */
+  /** The setup that created the swarm. Its saved unlock key is the fallback if no manager returns the key. */
   readonly setupId?: string
 }
 
@@ -94,7 +94,6 @@ function CloseFooter({ onClose, closable }: { readonly onClose: () => void; read
   )
 }
 
-/** The description explains where the key is stored and whether it survives a restart. */
 function SaveKeyCheckbox({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const queryClient = useQueryClient()

@@ -22,7 +22,7 @@ export function backupAge(last: Backup | null, now: number): LabeledStatus {
 export interface BackupChoice {
   readonly id: string
   readonly name: string
-  /** Identifies the node in the action. The hostname if it is unique, since it is more readable, or else the ID. */
+  /** The node reference to use in the action: the hostname if it is unique, otherwise the ID. */
   readonly reference: string
   readonly reachable: boolean
   /** Drawbacks of choosing this manager. May be empty. */

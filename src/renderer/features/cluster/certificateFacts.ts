@@ -73,7 +73,7 @@ export function formatTimeLeft(seconds: number): string {
   return `${Math.max(1, Math.floor(seconds / 60))} min`
 }
 
-/** If there are more rows than the limit, keeps those that expire first. */
+/** Returns at most `limit` rows, preferring the certificates that expire first. */
 export function soonestFirst(rows: readonly CertificateRow[], limit: number): readonly CertificateRow[] {
   if (rows.length <= limit) return rows
   return [...rows].sort((a, b) => (a.secondsLeft ?? Infinity) - (b.secondsLeft ?? Infinity)).slice(0, limit)

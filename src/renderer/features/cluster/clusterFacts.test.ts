@@ -20,10 +20,10 @@ const at = (days: number): string => new Date(now + days * DAY_MS).toISOString()
 
 describe('one more manager', () => {
   it.each([
-    [1, 'a 2nd adds no fault tolerance, so aim for 3'],
-    [2, 'with a 3rd, 1 can fail'],
-    [3, 'a 4th adds no fault tolerance, so aim for 5'],
-    [4, 'with a 5th, 2 can fail'],
+    [1, 'a 2nd manager adds no fault tolerance, so aim for 3'],
+    [2, 'with a 3rd manager, 1 can fail'],
+    [3, 'a 4th manager adds no fault tolerance, so aim for 5'],
+    [4, 'with a 5th manager, 2 can fail'],
     [7, 'more than 7 managers add little and slow down every change'],
     [0, ''],
   ])('with %i managers: %s', (managers, message) => {

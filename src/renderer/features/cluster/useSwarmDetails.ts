@@ -27,7 +27,7 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
       state.data?.ca.rotating === true ? ROTATION_POLL_INTERVAL_MS : POLL_INTERVAL_MS,
   })
   useRefetchOnOperation(connectionId)
-  // Keep the last error. A query without data clears it on refetch, which takes 20 s without a leader.
+  // Remember the last error. TanStack Query clears it during a refetch, which takes 20 s if there is no leader.
   const [failed, setFailed] = useState<unknown>(null)
   if (result.error !== null && result.error !== failed) setFailed(result.error)
   if (result.isSuccess && failed !== null) setFailed(null)

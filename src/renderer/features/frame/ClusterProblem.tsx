@@ -28,7 +28,7 @@ export function ClusterProblem({ problem, connection, onRetry }: ClusterProblemP
       return <LockedPage {...page} />
     case 'swarm.noQuorum':
       return <RecoveryView {...page} />
-    // Includes a manager whose swarm component fails to start. Its state may have to be restored.
+    // This error also occurs if Docker cannot start swarm mode on a manager, which may require a restore.
     case 'engine.failed':
       return <RecoveryView {...page} problem={problem} />
     default:

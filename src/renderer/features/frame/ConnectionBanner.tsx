@@ -20,13 +20,13 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
   const wire = useTransportStatus()
   const api = useApi()
   const { connection, link, live } = state
-  // If the page has lost the backend, BackendLostBanner already covers this.
+  // BackendLostBanner is shown instead when the backend is disconnected.
   if (wire.state !== 'open') return null
   const failover = link.state === 'connected' ? link.failover : undefined
   if (live && failover?.answers && failover.error !== null && needsUserAction(failover.error)) {
     return <SavedManagerBanner connectionId={connection.id} failover={failover} error={failover.error} />
   }
-  // OfflineBanner covers all clusters at once.
+  // OfflineBanner is shown instead when this computer is offline.
   if (live || isOffline(link)) return null
   const asOf = <AsOf at={state.asOf} />
   switch (link.state) {
@@ -105,7 +105,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
 /** A restarting Docker daemon recovers without help. */
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
-/** The saved manager responds, but the user has to fix it, for example by unlocking or promoting it. */
+/** Shown after a failover if the original manager is reachable but needs user action, such as unlocking or promotion. */
 function SavedManagerBanner({
   connectionId,
   failover: { from, to },

@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
-/** The backend reports them until it exits, so the dismissal is remembered for the session. */
+/** Stores the dismissal for this session, because the backend keeps reporting the deleted passwords until it exits. */
 const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
 
 export function DeletedPasswords() {

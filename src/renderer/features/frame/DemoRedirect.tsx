@@ -1,4 +1,4 @@
-// The first page of a window started with --demo. It loads before the demo swarm has an ID.
+// Redirects to the demo swarm once its ID is known. This is the start page when running with --demo.
 import { Navigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'

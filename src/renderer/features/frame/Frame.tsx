@@ -141,7 +141,7 @@ function useScrollAndFocusRestoration() {
     return () => element?.removeEventListener('focusin', remember)
   }, [key])
   useEffect(() => {
-    // Move the focus only if it was lost with the previous page. A sidebar link keeps it.
+    // Focus the new page only if nothing else, such as a sidebar link, has focus.
     if (document.activeElement !== document.body) return
     const selector = kind === NavigationType.Pop ? focused.current.get(key) : undefined
     const previous = selector === undefined ? null : ref.current?.querySelector<HTMLElement>(selector)
@@ -159,7 +159,7 @@ function selectorOf(element: Element): string | null {
   return link ? `a[href="${CSS.escape(link)}"]` : null
 }
 
-/** The hash belongs to the router, so the skip link moves the focus itself. */
+/** Focuses the content in code. A plain `#content` link would conflict with hash routing. */
 function focusContent(event: { preventDefault(): void }): void {
   event.preventDefault()
   document.querySelector<HTMLElement>('#content > [tabindex]')?.focus()

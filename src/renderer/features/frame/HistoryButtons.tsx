@@ -32,7 +32,7 @@ export function HistoryButtons() {
   )
 }
 
-/** Records the end of the history. A push discards the forward entries; going back does not. */
+/** Saves the highest history index. Opening a new page resets it, because that discards the forward entries. */
 export function rememberPosition(isPush: boolean): void {
   const position = historyPosition()
   if (position === null) return

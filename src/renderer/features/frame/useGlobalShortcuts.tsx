@@ -1,4 +1,4 @@
-// Global shortcuts. The page handles back and forward itself, because the desktop window does not.
+// Global keyboard shortcuts. Includes back and forward, which Electron does not provide.
 import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'

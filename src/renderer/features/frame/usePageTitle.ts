@@ -1,4 +1,4 @@
-// Names the window after its page, so that windows, tabs and history entries can be told apart.
+// Sets the window title to the current page, to distinguish windows, tabs and history entries.
 import { useEffect } from 'react'
 import { matchPath } from 'react-router'
 
@@ -55,7 +55,7 @@ export function clusterPageTitle(pathname: string, findHostname: (id: string) =>
 export function usePageTitle(title: string): void {
   useEffect(() => {
     document.title = `${title} · Swarmdeck`
-    // A page without a title of its own must not show that of the previous page.
+    // Reset the title, in case the next page does not set one.
     return () => {
       document.title = 'Swarmdeck'
     }

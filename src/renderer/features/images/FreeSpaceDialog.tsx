@@ -182,7 +182,7 @@ interface CleanupChoicesProps {
   readonly onChange: (patch: Partial<PruneOptions>) => void
 }
 
-/** The choices, each with the space that it alone would free. */
+/** Checkboxes for each resource type, with the space that removing it would free. */
 function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesProps) {
   const itemsByKind = useMemo(() => {
     const all: PruneOptions = {
@@ -351,7 +351,7 @@ function Items({ title, note, items, sign }: ItemsProps) {
   )
 }
 
-/** Shortens the name so that the tag, which identifies the version, is not truncated. */
+/** Strips the registry from an image name, so that the tag fits in the column. */
 const withoutRegistry = (name: string): string => name.replace(/^[^/]*[.:][^/]*\/(?=.)/, '')
 
 /** Groups containers into one row per reason, because their names are not useful. */

@@ -37,7 +37,7 @@ const idOf = ({ id }: Image): string => id
 const nameOf = ({ name }: Image): string => name
 const byName = { column: 'image', descending: false } as const
 const newerFacetValue = 'Newer'
-/** Limits only the display. The filter still searches all services that use an image. */
+/** The maximum number of services linked in the "Used by" column. The filter still searches all of them. */
 const MAX_LINKED_USERS = 8
 const MAX_TOOLTIP_USERS = 40
 
@@ -194,7 +194,7 @@ const facets: ReadonlyArray<Facet<ImageRow>> = [
 interface ColumnOptions {
   readonly connectionId: string
   readonly nodes: readonly NodeReadStatus[]
-  /** Service names. Any other user of an image is a standalone container. */
+  /** Service names, used to distinguish services from standalone containers in the "Used by" column. */
   readonly services: ReadonlySet<string>
 }
 

@@ -1,4 +1,4 @@
-// The kinds of things that "Free space" removes, shared by its dialog and the rule editor.
+// Checkboxes for the resource types that "Free space" removes. Used by the dialog and the rule editor.
 import { Checkbox, NumberInput } from '@mantine/core'
 import type { SpaceItem, PruneOptions } from '../../../shared/storage/freeSpace.ts'
 import { formatBytes } from '../../ui/format.ts'
@@ -21,14 +21,14 @@ interface SpaceChoicesProps {
   readonly value: PruneOptions
   /** The items of each kind that could be removed right now. */
   readonly found?: Readonly<Record<Kind, readonly SpaceItem[]>>
-  /** A rule lists kinds that have no items yet, because later runs remove those too. */
+  /** True for a scheduled rule. Resource types with nothing to remove yet are then listed too. */
   readonly isRule: boolean
   readonly onChange: (change: Partial<PruneOptions>) => void
 }
 
 export function SpaceChoices({ value, found, isRule, onChange }: SpaceChoicesProps) {
   const isOffered = (kind: Kind): boolean =>
-    // Only a rule made through the API can remove volumes. The choice is shown then, so that it can be turned off.
+    // For rules, volume removal can only be enabled through the API. If it is enabled, show it so it can be turned off.
     isRule ? kind !== 'volumes' || value.volumes : kind === 'images' || (found?.[kind].length ?? 0) > 0
   const amountOf = (items: readonly SpaceItem[]): string | number => {
     const bytes = items.reduce((sum, item) => sum + item.bytes, 0)

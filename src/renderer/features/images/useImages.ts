@@ -8,7 +8,7 @@ import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
 import { getImagesToCheck } from './imageLabels.ts'
 
-/** Long, because Docker recalculates disk usage on every request. */
+/** Refresh rarely, because Docker recalculates disk usage on every request. */
 const REFRESH_INTERVAL_MS = 5 * 60_000
 
 /** @param sizes also measure volumes. This is slow, so it turns off automatic refresh. */
@@ -25,7 +25,7 @@ export function useImages(connectionId: string, sizes = false): NodeScan<ImageIn
   })
 }
 
-/** By image name. Starts after all nodes have responded. The main process caches the results for a day. */
+/** Looks up newer tags, keyed by image name, once all nodes have responded. The main process caches them for a day. */
 export function useNewerTags(
   connectionId: string,
   reading: ImageInventory | null,

@@ -1,5 +1,5 @@
-// A histogram of log lines by level. Click to jump to a time or drag to select a range. Arrow keys do both, and Escape
-// clears the selection.
+// A histogram of log lines by level. Click or use the arrow keys to jump to a time. Drag or use Shift+arrow
+// keys to select a range. Escape clears the selection.
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react'
 import type { DisplayLine } from './logBuffer.ts'
 import { axisTicks, formatSpanTime } from './logTime.ts'

@@ -100,7 +100,7 @@ interface RowsProps {
   readonly items: readonly LegendItem[]
   readonly hidden: ReadonlySet<string>
   readonly onToggle: (id: string) => void
-  /** Hides all others, or shows them again. */
+  /** Toggles between showing only this item and showing all items. */
   readonly onOnly: (id: string) => void
 }
 

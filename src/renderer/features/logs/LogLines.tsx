@@ -20,7 +20,7 @@ import { splitHits, getExportText, type LinePart, type LogRow } from './logView.
 import type { Hits } from './searchHits.ts'
 import classes from './LogLines.module.css'
 
-/** A line's key, or a time for the first line at or after it. Each new object triggers one scroll. */
+/** The line to scroll to, by key or by time. Pass a new object to trigger a scroll. */
 export type ScrollTarget = { readonly key: number } | { readonly ms: number }
 
 export interface LogLinesProps extends Pick<LineDetailsProps, 'onFind' | 'onAround'> {
@@ -224,7 +224,7 @@ export function LogLines(props: LogLinesProps) {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
-          // Chromium computes styles once for all rows that have no style attribute.
+          // Set an inline style only if there is a gap. Chromium shares computed styles between rows without one.
           const gap = item.start - (items[at - 1]?.end ?? 0)
           return (
             <div

@@ -43,7 +43,7 @@ export interface LogsPaneProps {
   readonly target: LogTarget
 }
 
-/** While following heavy output, only this many rows are laid out. All rows would allocate megabytes per render. */
+/** The row limit while following high-volume output. Laying out every row would allocate megabytes per render. */
 const MAX_TAIL_ROWS = 1_000
 
 const EMPTY_SET: ReadonlySet<never> = new Set()
@@ -76,7 +76,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   const searchInput = useRef<HTMLInputElement>(null)
   const pane = useRef<HTMLElement>(null)
   const focusSearch = () => searchInput.current?.select()
-  // The browser's find only sees rendered rows.
+  // Override the browser's find, which cannot search rows that are not rendered.
   useHotkeys([
     ['/', focusSearch],
     ['mod+F', focusSearch],
@@ -329,7 +329,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               onOpenTrace={(row) => setOpened((now) => new Set([...now, traceHead(view.rows, row)]))}
               onAtEnd={(atEnd) => {
                 if (!atEnd) setFollowing(false)
-                // The end of a selected range is not the end of the log.
+                // Do not resume following at the end of a selected time range.
                 else if (span === null && stream.state !== 'ended') follow(true)
               }}
             />
@@ -354,7 +354,7 @@ interface PatternErrorNoticeProps {
   readonly error: PatternError
 }
 
-/** The matches of the last valid pattern stay visible. */
+/** Shows a regular expression error. The matches of the last valid pattern stay visible. */
 function PatternErrorNotice({ pattern, error: { reason, at } }: PatternErrorNoticeProps) {
   return (
     <div className={classes.strip} role="status">

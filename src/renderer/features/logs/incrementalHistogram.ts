@@ -9,7 +9,7 @@ const kinds: readonly Kind[] = ['error', 'warn', 'hit']
 export interface HistogramBin {
   readonly from: number
   readonly to: number
-  /** With a search, all lines that do not match are `rest`. */
+  /** Line counts by category. During a search, non-matching lines count as `rest`. */
   readonly counts: Readonly<Record<Kind | 'rest', number>>
 }
 

@@ -18,7 +18,7 @@ export interface Searcher {
   end(): void
 }
 
-/** Applies per batch, from when the worker starts it. Plain text searches need no timeout. */
+/** The time limit for the worker to match a regular expression against one batch of lines. */
 export const REGEX_TIMEOUT_MS = 2_000
 const BATCH_LINES = 5_000
 const BATCH_CHARS = 1_000_000
@@ -34,7 +34,7 @@ export class LineSearch {
   #search: LogSearch | null = null
   #hits = new Map<number, Hits>()
   #waiting: DisplayLine[] = []
-  /** The highest queued key. Keys follow arrival order, so late lines are not skipped. */
+  /** The key of the last line queued for searching. Keys follow arrival order, so out-of-order lines are not skipped. */
   #lastQueuedKey = -1
 
   constructor(startSearcher: () => Searcher) {
@@ -70,7 +70,7 @@ export class LineSearch {
   }
 
   #reset(): void {
-    // The running task belongs to the previous search.
+    // Cancel the previous search if it is still running.
     if (this.#isBusy) this.#terminateWorker()
     this.#hits = new Map()
     this.#waiting = []

@@ -15,7 +15,7 @@ export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colours'> {
 
 /** Limits memory use. The oldest lines are dropped first, and the UI reports how many. */
 export const MAX_BUFFER_LINES = 200_000
-/** A second limit, for logs with very long lines. */
+/** Limits memory use for logs with very long lines. */
 const MAX_BUFFER_CHARS = 50_000_000
 
 /** Mutable and versioned, so that appending thousands of lines causes only one render. */

@@ -118,7 +118,7 @@ export class LogSource {
     const { tasks, notes, unreadable } = this.status.get()
     if (item.kind === 'lines') {
       this.buffer.append(item.lines.filter(isNew))
-      // A service that produces lines is readable again.
+      // Remove a service from `unreadable` when new log lines arrive from it.
       const left = unreadable.filter(({ serviceId }) =>
         item.lines.every((line) => line.serviceId !== serviceId),
       )
@@ -135,7 +135,7 @@ export class LogSource {
   }
 }
 
-/** The read position in one task's stdout or stderr: the newest timestamp and the lines that have it. */
+/** How far a task's stdout or stderr has been read: the latest timestamp, and the lines logged at that time. */
 interface ReadPosition {
   readonly at: string
   readonly texts: ReadonlySet<string>
@@ -156,7 +156,7 @@ function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPo
   return positions
 }
 
-/** A resumed stream repeats lines, because `since` is inclusive and follows the slowest clock. */
+/** Returns a filter that drops lines that were already received, because a resumed stream overlaps the previous stream. */
 function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (line: LogLine) => boolean {
   return (line) => {
     const known = positions.get(sourceOf(line))
@@ -166,7 +166,7 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
   }
 }
 
-/** Older positions are assumed to belong to stopped tasks rather than to slow clocks. */
+/** When resuming, ignore tasks whose last line is this far behind the newest line. They have probably stopped. */
 const MAX_CLOCK_SKEW_MS = 300_000
 
 /** Returns the oldest read position that is within the maximum clock skew. */

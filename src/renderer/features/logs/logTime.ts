@@ -8,7 +8,7 @@ const pad2 = (value: number): string => String(value).padStart(2, '0')
 const startOfDay = (ms: number): number => new Date(ms).setHours(0, 0, 0, 0)
 const minutes = (at: Date): string => `${pad2(at.getHours())}:${pad2(at.getMinutes())}`
 
-/** `14:05:01.257`, or `19 Dec 14:05:01.257`. */
+/** Formats a time as `14:05:01.257`, or as `19 Dec 14:05:01.257` with the date. */
 export function formatLineTime(ms: number, withDate: boolean): string {
   const at = new Date(ms)
   if (Number.isNaN(at.getTime())) return ''
@@ -16,13 +16,13 @@ export function formatLineTime(ms: number, withDate: boolean): string {
   return withDate ? `${shortDate(ms)} ${time}` : time
 }
 
-/** `19 Dec`. */
+/** Formats a date as `19 Dec`. */
 function shortDate(ms: number): string {
   const at = new Date(ms)
   return `${at.getDate()} ${months[at.getMonth()] ?? ''}`
 }
 
-/** `Saturday 19 December 2026`. */
+/** Formats a date as `Saturday 19 December 2026`. */
 export const formatFullDate = (ms: number): string => longDate.format(ms)
 
 /** `14:05:01`, preceded by the date if `reference` is on another day. */
@@ -74,7 +74,10 @@ const TICK_STEPS_MS = [
   ...[1, 2, 7, 14, 30, 90, 365].map((each) => each * DAY_MS),
 ]
 
-/** Returns up to `maxTicks` round times. Labels include the date when the day changes, and on the first tick unless it is today. */
+/**
+ * Returns up to `maxTicks` axis ticks at round times. The first label of each day includes the date, unless
+ * the axis starts today.
+ */
 export function axisTicks(from: number, to: number, maxTicks: number, now = Date.now()): readonly Tick[] {
   const step = TICK_STEPS_MS.find((each) => (to - from) / each <= maxTicks) ?? 365 * DAY_MS
   const midnight = startOfDay(from)

@@ -31,7 +31,7 @@ export interface LogRow {
 
 export interface LogView {
   readonly rows: readonly LogRow[]
-  /** Indexes into rows. */
+  /** The indexes of the rows that match the search. */
   readonly hits: readonly number[]
   /** The number of lines, including folded lines. */
   readonly lines: number
@@ -66,7 +66,7 @@ export class IncrementalView {
   #count = 0
   /** The key of the first line in the current run of repeats. */
   #run = -1
-  /** Tracked per task, because lines from several tasks are interleaved. */
+  /** The current stack trace of each task. Lines from different tasks are interleaved. */
   #traces = new Map<string, { head: number; frames: number; row: number; hidden: boolean }>()
 
   update(lines: readonly DisplayLine[], filter: LogFilter): LogView {

@@ -5,7 +5,7 @@ import type { LogSearch } from './searchHits.ts'
 /** With more literals, filtering on the node is slower than downloading the lines. */
 const MAX_LITERALS = 20
 
-/** Every matching line contains at least one of these. Empty if no prefilter is possible. */
+/** Returns strings of which every matching line contains at least one. Empty if there are no such strings. */
 export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): readonly string[] {
   if (!isRegex) return usableOrNull([toSearchableLiteral(text, matchCase)]) ?? []
   const pattern = new RegExpParser().parsePattern(text, 0, text.length)

@@ -6,7 +6,7 @@ export interface SearchTask {
   readonly lines: readonly string[]
 }
 export type SearchResponse = readonly (Hits | null)[]
-/** `begun` precedes each response, so that worker startup does not count toward the timeout. */
+/** The worker sends `begun` when it starts a task, so that its startup time does not count toward the timeout. */
 export type SearchMessage = 'begun' | SearchResponse
 
 const post = (message: SearchMessage): void => {

@@ -19,7 +19,7 @@ const EMPTY: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
 /** After a render, wait this multiple of its duration to keep the UI responsive. */
 const IDLE_FACTOR = 3
-/** A batch this large counts as a flood, which is rendered as a transition every FLOOD_INTERVAL_MS. */
+/** If this many lines arrive between renders, rendering is throttled to once per FLOOD_INTERVAL_MS. */
 const FLOOD_LINES = 200
 const FLOOD_INTERVAL_MS = 250
 

@@ -31,7 +31,7 @@ import classes from './MetricCells.module.css'
 
 interface MetricValueProps {
   readonly metrics: LiveMetrics
-  /** Null means the time of the latest reading. */
+  /** When the value was measured. Null means the latest sample. */
   readonly at: string | null
   readonly title?: string | undefined
   readonly children: ReactNode
@@ -94,7 +94,7 @@ interface NodeTrendProps {
 }
 
 const noPoints: readonly TrendPoint[] = []
-/** The history has a reading every 10 s; one may be missing. */
+/** The longest gap that a sparkline connects. Samples are 10 s apart, so this tolerates one missing sample. */
 const MAX_STEP_MS = 25_000
 
 const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | null): readonly TrendPoint[] =>

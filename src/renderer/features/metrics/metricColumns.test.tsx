@@ -78,6 +78,6 @@ it('sorts services by usage, with unmeasured services last', async () => {
   await userEvent.click(screen.getByRole('button', { name: 'CPU, cores' }))
   const names = screen.getAllByRole('row').flatMap((row) => /(web|api|db)/.exec(row.textContent)?.[0] ?? [])
   expect(names).toEqual(['api', 'web', 'db'])
-  // Half of its tasks are not in the sum.
+  // Only one of the service's two tasks is measured, so the value is a lower bound.
   expect(screen.getByText('≥ 1.40')).toHaveAttribute('title', '1 of 2 tasks are measured')
 })

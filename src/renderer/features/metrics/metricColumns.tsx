@@ -1,4 +1,4 @@
-// Metric columns shared by all tables. They sort by `settled`, which updates at most every 10 s.
+// Metric columns shared by all tables. Sorting uses throttled metrics, which update at most every 10 s.
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'

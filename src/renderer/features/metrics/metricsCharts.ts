@@ -19,7 +19,7 @@ export interface ChartView extends Pick<
   readonly title: string
   readonly note: string
   readonly format: (value: number) => string
-  /** Largest first. */
+  /** The series that make up the total, largest first. */
   readonly breakdown: readonly Series[]
   /** Null if a sum is not meaningful. */
   readonly total: Values | null
@@ -48,7 +48,7 @@ export function onlyLine(history: MetricsHistory, name: string): MetricsHistory 
   return { ...history, cpu: pick(history.cpu), memory: pick(history.memory), disk: [], network: [] }
 }
 
-/** With more series, only the largest are drawn, and a band shows the range of the others. */
+/** The line limit per chart. Beyond it, the smaller series are combined into a min-max band. */
 const MAX_LINES = 6
 
 export function chartViews(input: ChartsInput): readonly ChartView[] {
@@ -152,7 +152,7 @@ function view({
 }: ViewInput): ChartView {
   const highest = highestOf([...drawn.lines.map((line) => line.values), drawn.band?.highest ?? []])
   const bound = Math.max(0, ...bounds.map((each) => each.value))
-  // Room for the limit's name above its line.
+  // If the chart has a limit line, leave space above it for the label.
   const end = capacity ?? (bound >= highest && bound > 0 ? bound : round(highest))
   const top = bounds.length > 0 ? end * 1.12 : end
   const scale = [end, end / 2].map((value) => ({ value, text: (scaleText ?? drawn.format)(value) }))
@@ -190,7 +190,7 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
       values: series.values,
     }))
   if (named.length <= MAX_LINES) return { lines: named, band: null, breakdown, total }
-  // The biggest come first.
+  // `breakdown` is sorted by size, largest first.
   const biggest = new Set(breakdown.slice(0, MAX_LINES - 1).map((series) => series.name))
   const rest = named.filter((line) => !biggest.has(line.name)).map((line) => line.values)
   return {
@@ -203,7 +203,7 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
 
 const lineColors = ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const
 
-/** Within a service, a task's label and color follow its slot, as in Logs. Otherwise they follow its index. */
+/** Picks a line's label and color by task slot if `bySlot` is set, and by series index otherwise. */
 function getLineStyle(
   name: string,
   index: number,

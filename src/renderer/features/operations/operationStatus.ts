@@ -25,16 +25,16 @@ export const operationStatus = ({
   return statuses[state]
 }
 
-/** How long a successful operation stays in the strip. */
+/** How long a successful operation stays in the collapsed tray. */
 const SUCCESS_VISIBLE_MS = 12_000
-/** The latest operation stays longer if it offers Undo or a URL. */
+/** How long the latest operation stays in the collapsed tray if it has an Undo button or a URL. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
 /** Parses the last log line of a deploy, such as `Open http://10.0.0.2:8080 (node2)`. */
 export const getDeployedUrl = ({ state, log }: Pick<Operation, 'state' | 'log'>): string | null =>
   state === 'converged' ? (/^Open (https?:\/\/\S+)/.exec(log.at(-1)?.text ?? '')?.[1] ?? null) : null
 
-/** These operations stay in the strip until they are cleared. */
+/** Whether the operation stays in the collapsed tray until the user clears it. */
 export const needsAttention = (operation: Pick<Operation, 'state' | 'error'>): boolean =>
   ['failed', 'paused', 'rolledBack'].includes(operation.state) || wasInterrupted(operation)
 

@@ -2,13 +2,13 @@
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 
-/** Whether Swarmdeck exited during the operation. It is listed after the restart, so that the user can decide. */
+/** Whether Swarmdeck exited during the operation. Such operations are listed again after a restart. */
 export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>
   error?.details?.['cutOff'] === true
 
 /**
- * Null if the operation succeeded, or if it must be restarted from its own page. The returned actions check
- * their progress first, so they do not repeat finished steps.
+ * Returns the action that resumes an operation, skipping its finished steps. Returns null if the operation
+ * succeeded or cannot be resumed from the tray.
  */
 export function getRetryAction({ action, target, state }: Operation): ActionInput | null {
   if (state !== 'stopped' && state !== 'failed') return null

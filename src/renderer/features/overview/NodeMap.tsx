@@ -14,7 +14,7 @@ import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
-/** Eight rows of five cells, two of which show the quorum. If the nodes do not all fit, only four rows are shown. */
+/** Fills an 8 × 5 grid, minus two cells for the quorum tile. Larger clusters show only TRUNCATED_TILES nodes. */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18
 

@@ -18,7 +18,7 @@ export type SentencePart =
       readonly about: HealthReason['kind']
     }
 
-/** The headline must fit on one line. The list below it shows the rest. */
+/** Limits the names in the headline, which must fit on one line. */
 const MAX_NAMES = 3
 
 /**
@@ -28,7 +28,7 @@ const MAX_NAMES = 3
 export function healthSentence(
   health: ClusterHealth,
   services: readonly Pick<Service, 'health'>[],
-  /** As in ` of your stacks`. */
+  /** Text to append to service counts, such as ` of your stacks`. */
   scope = '',
 ): readonly SentencePart[] {
   const { reasons } = health
@@ -50,7 +50,7 @@ export function healthSentence(
     }
     if (hidden > 0 && shown.length > 0) addText(` and ${hidden} more`)
   } else {
-    // These can last for months, so they appear only in the list of findings.
+    // Leave long-lived conditions out of the headline. They still appear under "Needs attention".
     const longLived = ['versionsApart', 'namesShared', 'notBackedUp']
     const temporary = health.ongoing.filter(({ kind }) => !longLived.includes(kind))
     const [change, ...more] = temporary
@@ -69,14 +69,14 @@ export function healthSentence(
   return segments
 }
 
-/** A node that is down must not be hidden behind ten services that crash. */
+/** Alternates between kinds of problems, so that many crashing services do not crowd out a node that is down. */
 function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const turns = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
   const turnOf = new Map(turns.flatMap((same) => same.map((reason, turn) => [reason, turn] as const)))
   return reasons.toSorted((a, b) => (turnOf.get(a) ?? 0) - (turnOf.get(b) ?? 0))
 }
 
-/** The page with details about a reason. */
+/** Returns the URL of the page that has details about a health problem. */
 export function reasonAddress(
   connectionId: string,
   about: HealthReason['kind'],
@@ -99,7 +99,7 @@ const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
 export const toneOf = ({ severity, kind }: HealthReason): Tone =>
   severity === 'critical' ? 'bad' : (mutedTones[kind] ?? 'warn')
 
-/** The kinds that the first clause counts, in display order. */
+/** Labels for the problem counts that start the headline, such as `2 services down`, in display order. */
 const countLabels: readonly (readonly [
   HealthReason['kind'],
   'service' | 'node' | 'manager' | 'file server',

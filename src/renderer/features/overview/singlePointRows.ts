@@ -13,7 +13,7 @@ export interface SinglePointRow {
 }
 
 const isOneReplica = ({ causes }: SinglePoint): boolean => causes.every(({ kind }) => kind === 'oneReplica')
-/** As many names as fit into a line. */
+/** The number of service names that fit on one line. */
 const MAX_NAMES = 5
 
 /** @param isExpanded gives every service its own row */

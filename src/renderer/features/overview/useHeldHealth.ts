@@ -1,4 +1,4 @@
-// Holds the headline for a few seconds, so that it stays readable while the cluster changes quickly.
+// Throttles changes to the health headline, so that it stays readable while the cluster changes quickly.
 import { useEffect, useState } from 'react'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 

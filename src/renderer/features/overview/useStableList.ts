@@ -1,4 +1,4 @@
-// A short list that keeps its order while the pointer or the focus is in it.
+// Freezes a list's order while it is hovered or focused, so that rows do not move under the pointer.
 import { useStableOrder } from '../../ui/table/stableOrder.ts'
 import { useHoverOrFocus, type HoverOrFocus } from '../../ui/table/useHoverOrFocus.ts'
 

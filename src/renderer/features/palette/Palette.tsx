@@ -111,7 +111,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   )
 }
 
-/** Spotlight selects the first entry before the new results render. Select it again, so that Enter works. */
+/** Selects the first result after each render, so that Enter works. Spotlight's own selection happens too early. */
 function useFirstSelected(query: string): void {
   const last = useRef(query)
   useLayoutEffect(() => {

@@ -48,7 +48,7 @@ export type PaletteClusterState = Pick<
   'connection' | 'info' | 'nodes' | 'services' | 'networks' | 'tasksByNode' | 'tasksByService' | 'problem'
 >
 
-/** Names in the current cluster that are not part of the cluster state. */
+/** The current cluster's secret, config and volume names, which are loaded separately from the cluster state. */
 export interface ExtraObjectNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
@@ -79,7 +79,7 @@ const groupOrder: readonly string[] = [
 const OTHER_CLUSTER_PENALTY = 10
 
 /**
- * @param query if it has a verb or verb prefix (`sca shop`, `shop restart`), the other words select the target
+ * @param query the search text. It may combine a verb and a target, as in `sca shop` or `shop restart`.
  * @param at id of the current cluster, whose objects come first
  */
 export function paletteEntries(
@@ -242,7 +242,7 @@ function addObjectEntries(
   )
 }
 
-/** Tasks match only by slot number or id, because a plain service name means the service. */
+/** Returns tasks only if the query has a slot number or task ID. A plain service name should find the service. */
 function findTaskCandidates(
   { services, tasksByService }: PaletteClusterState,
   words: readonly string[],

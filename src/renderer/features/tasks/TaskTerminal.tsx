@@ -39,7 +39,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const shown = terminals?.find(({ id }) => id === onPage) ?? null
-  // A terminal that disappears from the list was closed. One that was never listed has only just been opened.
+  // Remember the last displayed terminal, to distinguish a closed terminal from a new one that is not listed yet.
   const [lastShownId, setLastShownId] = useState<string | null>(null)
   if (shown !== null && shown.id !== lastShownId) setLastShownId(shown.id)
   const isClosed = shown === null && lastShownId !== null && lastShownId === onPage

@@ -8,7 +8,7 @@ export interface ProcessReading {
   readonly processes: readonly ContainerProcess[]
 }
 
-/** Whole seconds of CPU time are too coarse for shorter intervals. */
+/** The minimum time between two compared readings. Shorter intervals are too imprecise. */
 const MIN_INTERVAL_MS = 9_000
 export const WINDOW_MS = 20_000
 

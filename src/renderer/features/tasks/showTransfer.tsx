@@ -40,7 +40,7 @@ export async function showTransfer<T>(
     return await work(stop.signal, progress.set)
   } catch (error) {
     const { code, message, hint } = errorData(error)
-    // Do not close automatically, because the user may have moved on.
+    // Keep the error visible until it is dismissed, because the user may not be watching.
     if (code !== 'cancelled')
       notifications.show({
         color: 'red',

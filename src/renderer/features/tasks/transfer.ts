@@ -21,7 +21,7 @@ export type OnProgress = (progress: Progress) => void
 /** Chunks are merged into blobs of this size, which the browser can move to disk. */
 const BLOB_BATCH_BYTES = 32 * 2 ** 20
 
-/** Errors: any error from the download stream, or `cancelled`. */
+/** Downloads a file or folder from a container. Throws `cancelled` if the signal aborts. */
 export async function fetchFile(
   client: Client,
   asked: TaskRef & { readonly path: string },
@@ -97,7 +97,7 @@ export async function readDroppedFiles(items: DataTransferItemList, limit: numbe
 const isFileEntry = (entry: FileSystemEntry): entry is FileSystemFileEntry => entry.isFile
 const isFolderEntry = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => entry.isDirectory
 
-/** Chunks are pipelined because waiting for each response would dominate the time. They arrive in order. */
+/** Several chunks are sent at once, because waiting for each response is slow. The transport preserves their order. */
 const MAX_CHUNKS_IN_FLIGHT = 6
 
 interface Uploader {

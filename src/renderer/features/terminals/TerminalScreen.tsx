@@ -60,7 +60,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       scrollback: 5000,
       cursorBlink: false,
       minimumContrastRatio: 4.5,
-      // Also the width of the scrollbar.
+      // This option also sets the scrollbar width.
       overviewRuler: { width: 8 },
       // Most Mac keyboard layouts need Option to type |, [, ], {, }, @ or ~.
       macOptionIsMeta: false,
@@ -285,7 +285,7 @@ function suppressQueryReplies({ parser }: Xterm): void {
   parser.registerDcsHandler({ intermediates: '$', final: 'q' }, handled)
 }
 
-/** The app already shows a lost connection, and errors for a closed terminal do not matter. */
+/** Reports an error, unless the backend disconnected (a banner shows that) or the terminal was closed. */
 function reportUnexpectedError(error: unknown): void {
   const isKnown =
     error instanceof AppError && (error.code === 'rpc.disconnected' || error.code === 'terminal.notFound')

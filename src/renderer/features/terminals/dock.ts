@@ -1,5 +1,6 @@
 // The terminal dock's state, persisted across reloads.
-// Only its size is shared between windows: two windows that showed the same terminal would resize it in turn.
+// Windows share the dock height and font size, but not the visible terminals, because two windows would
+// compete to resize the same terminal.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import { startBufferingKeys } from './keyBuffer.ts'

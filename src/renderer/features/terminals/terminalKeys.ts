@@ -5,7 +5,7 @@ import { isMac } from '../frame/shortcuts.ts'
 export const isToggle = (event: KeyboardEvent): boolean =>
   event.ctrlKey && !event.altKey && !event.metaKey && event.code === 'Backquote'
 
-/** 1 to 9 with Alt, or with ⌘ on a Mac, where Option+digit types characters such as | and #. Null for any other key. */
+/** Returns the digit for Alt+1–9, or null for other keys. Macs use ⌘ instead, because Option+digit types characters. */
 export function getTerminalNumber(event: KeyboardEvent, onMac = isMac): number | null {
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1]
   const hasExactModifiers =
@@ -13,7 +13,7 @@ export function getTerminalNumber(event: KeyboardEvent, onMac = isMac): number |
   return digit === undefined || !hasExactModifiers ? null : Number(digit)
 }
 
-/** Option on a Mac and AltGr elsewhere type characters; they do not make a shortcut. */
+/** Whether a shortcut modifier is held. Option on a Mac and AltGr do not count, because they type characters. */
 export const isShortcut = (event: KeyboardEvent, onMac = isMac): boolean =>
   !event.getModifierState('AltGraph') && (event.ctrlKey || event.metaKey || (event.altKey && !onMac))
 
@@ -34,7 +34,7 @@ export const isSearch = (event: KeyboardEvent): boolean =>
 
 export const searchKeys: string = isMac ? '⌘F' : 'Ctrl+Shift+F'
 
-/** Ctrl+C interrupts, unless something is selected. */
+/** Ctrl+Shift+C always copies. Ctrl+C copies only if text is selected, and otherwise goes to the shell. */
 export const isCopy = (event: KeyboardEvent, hasSelection: boolean): boolean =>
   !isMac && event.ctrlKey && !event.altKey && event.code === 'KeyC' && (event.shiftKey || hasSelection)
 

@@ -35,7 +35,7 @@ export async function openTerminal(
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
-    // The user navigated away, but the buffered input was still meant for this terminal.
+    // The user navigated away before the terminal got focus, so send it the buffered input directly.
     const text = takeBufferedKeys()
     if (text !== '') await client.terminals.write({ id, text })
   } catch (error) {

@@ -86,7 +86,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const tasks = topology.tasksByNode.get(row.id) ?? []
   const state = nodeState(node, focus)
   const isTall = row.height >= 62
-  // CPU and memory must end before the cells.
+  // Reserve enough width that the CPU and memory text does not overlap the task cells.
   const textWidth = Math.max(width * 0.39, 136)
   const name = fitText(row.name, textWidth - 34, 13, 600, 'middle')
   const status = node === undefined ? null : nodeStatus(node)

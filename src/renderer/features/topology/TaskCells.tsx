@@ -1,11 +1,11 @@
-// Draws tasks as cells that are colored by the selection, or as a bar if there are too many.
+// Draws tasks as hexagons and highlights the selected ones. Falls back to a bar if they do not fit.
 import type { Task } from '../../../shared/model/task.ts'
 import { HoneycombCell } from '../../ui/HoneycombCell.tsx'
 import { layoutHoneycomb, hexagonPath } from '../../ui/hexagon.ts'
 import type { MapHighlight } from './topology.ts'
 import classes from './Topology.module.css'
 
-/** `plain`: nothing is selected. */
+/** A task is selected (`chosen`), related (`near`) or unrelated (`other`). `plain` means there is no selection. */
 type Emphasis = 'chosen' | 'near' | 'other' | 'plain'
 const emphasisOrder: readonly Emphasis[] = ['chosen', 'near', 'plain', 'other']
 

@@ -240,7 +240,7 @@ const TRAY_HEIGHT_PX = 48
 const SCROLL_STEP_PX = 200
 const noneOpen: readonly string[] = []
 
-/** A group expanded by a selection stays expanded while an item in another column is selected. */
+/** Returns the stacks or zones to expand. Selecting an item in another column does not collapse the current group. */
 function useExpandedGroups(
   selected: MapItemRef | null,
   selectedGroup: string | null,
@@ -269,7 +269,7 @@ function zoneOfItem(topology: Topology, selected: MapItemRef | null): string | n
   return node === undefined ? null : zoneOf(topology, node)
 }
 
-/** A filter expands the matching stacks if there are only a few. */
+/** Returns the stacks to expand for the filter. A search that matches more than three stacks expands none. */
 function filteredStacks(
   { services }: Topology,
   { stacks, query, problems }: Filter,

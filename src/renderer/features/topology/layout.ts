@@ -51,7 +51,7 @@ export interface Layout {
     readonly groups: readonly NodeGroup[]
   }
   readonly hasLines: boolean
-  /** Vertical center of each item. A hidden node uses its zone's center; a hidden service has no entry. */
+  /** The vertical center of each item. Nodes in a collapsed zone use the zone's center. Collapsed services are omitted. */
   readonly centerYs: ReadonlyMap<string, number>
   /** Keyboard navigation order for each column. */
   readonly order: readonly (readonly string[])[]
@@ -269,7 +269,7 @@ export interface Line {
   readonly ends: readonly { readonly x: number; readonly y: number }[]
 }
 
-/** The faint lines between networks and services, and the strong ones of the selection. */
+/** Computes the connection lines: faint between networks and services, and bold for the selected item. */
 export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef | null): readonly Line[] {
   if (selected === null && !layout.hasLines) return []
   const { networks, services, nodes, centerYs } = layout

@@ -185,7 +185,7 @@ interface ConnectAllProps {
   readonly onConnect: (connectionId: string) => void
 }
 
-/** Prompts for missing passwords afterward, one at a time. */
+/** Connects all disconnected clusters, then prompts for each missing password. */
 function ConnectAll({ list, onConnect }: ConnectAllProps) {
   const { client, connections } = useApi()
   const dialogs = useConnectionDialogs()

@@ -57,7 +57,7 @@ export function formatHeadline(summaries: readonly ConnectionSummary[]): string 
   return `No cluster needs attention: ${formatStatusCounts(summaries)}.`
 }
 
-/** Used as a filter value. Clusters behind the same bastion share one. */
+/** Describes the connection type for the Connection filter, such as `TLS` or `SSH through bastion`. */
 export function describeRoute({ endpoint }: Pick<Connection, 'endpoint'>): string {
   switch (endpoint.kind) {
     case 'ssh':

@@ -1,4 +1,5 @@
-// Decides which rows show a second line. The set is frozen while the list is in use, so that rows do not shift.
+// Selects the cluster rows that show a problem line. The selection is frozen while the list is hovered or
+// focused, so that rows do not shift.
 
 /**
  * @param shown rows that currently have a second line, or null if the list is not frozen

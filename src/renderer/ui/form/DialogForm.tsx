@@ -1,4 +1,4 @@
-// The layout of a dialog that calls a contract method: fields, the error of the request, and buttons.
+// The layout of a dialog form that submits an API request: fields, the request error, and buttons.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { ErrorNotice } from '../ErrorNotice.tsx'

@@ -18,16 +18,17 @@ interface FormOptions<Values> {
   /** Defaults that may arrive later. Each applies until the user changes its field. */
   readonly suggested?: NoInfer<Partial<Values>>
   /**
+   * When to show validation errors:
    * - `always` (default): while the user types.
-   * - `afterSubmit`: the same, starting with the first submit.
-   * - `onSubmit`: only a submit marks fields. An edit unmarks corrected fields and clears `failure`.
+   * - `afterSubmit`: while the user types, but only after the first submit.
+   * - `onSubmit`: only on submit. Editing clears `failure` and the errors of corrected fields.
    */
   readonly showErrors?: 'always' | 'afterSubmit' | 'onSubmit'
   /** Fields that show no validation error while they are empty. */
   readonly quietIfEmpty?: readonly NoInfer<Name<Values>>[]
-  /** Tidies the values on submit, because Enter does not blur the field. */
+  /** Normalizes the values on submit. Blur handlers are not enough, because pressing Enter does not blur the field. */
   readonly normalize?: NoInfer<(values: Values) => Values>
-  /** Assigns a failed request to fields. If it returns null, the error becomes `failure`. */
+  /** Maps a request error to field errors. Return null to show it as the form-level `failure` instead. */
   readonly toFieldErrors?: (error: AppErrorData, values: NoInfer<Values>) => FieldErrors | null
 }
 

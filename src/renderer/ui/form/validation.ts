@@ -8,7 +8,7 @@ export type Validated<Data> =
   | { readonly data: Data; readonly errors?: undefined }
   | { readonly data?: undefined; readonly errors: FieldErrors }
 
-/** Results of checks that a schema cannot express. Only a string is an error. */
+/** Custom validation results by field. A string is an error message, and any other value means valid. */
 export type Checks = Readonly<Record<string, string | false | null | undefined>>
 
 /**
@@ -32,7 +32,7 @@ export function validate<Data>(
 export const validIf = <Data>(isValid: boolean, data: Data): Validated<Data> =>
   isValid ? { data } : { errors: {} }
 
-/** Shows a failed request at the field that `AppError.field` names, if it is one of `fields`. */
+/** Creates a `toFieldErrors` function that shows a request error next to the affected field, if it is in `fields`. */
 export const atFields =
   (...fields: readonly string[]) =>
   ({ field, message }: AppErrorData): FieldErrors | null =>

@@ -54,7 +54,7 @@ export interface DataTableProps<Row extends object> {
   /** Defaults to the `name` column, ascending. */
   readonly defaultSort?: TableSort
   readonly facets?: readonly Facet<Row>[]
-  /** A second line that starts under the `name` column, or under the first column if there is none. */
+  /** Returns an explanation to show as a second line of the row, starting under the `name` column. */
   readonly reason?: (row: Row) => RowReason | null
   /** Makes rows tall enough for two-line cells. */
   readonly isTall?: boolean

@@ -71,7 +71,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     estimateSize: (index) => rowHeight + (withReason.has(ids[index] ?? '') ? REASON_HEIGHT_PX : 0),
     // A new function makes the virtualizer recalculate all row positions.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
-    // A constant row count adds and removes rows in the same frame, which leaves the following frames idle.
+    // Render a constant number of rows, so that mounting and unmounting happen in the same frame.
     rangeExtractor: useCallback(
       ({ startIndex, endIndex, count }: Range) => {
         const beyond = fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
@@ -95,7 +95,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     if (!wraps) virtualizer.measure()
   }, [virtualizer, heights, wraps])
 
-  // Reading `scrollTop` would force a layout.
+  // Scroll to the top when the query changes. Use `scrollOffset`, because reading `scrollTop` forces a layout.
   useLayoutEffect(() => {
     if (virtualizer.scrollOffset !== 0) scroller.current?.scrollTo({ top: 0 })
   }, [virtualizer, scroller, props.queryKey])

@@ -9,7 +9,7 @@ export interface TableHeadProps<Row> {
   readonly sort: TableSort
   readonly onSort: (sort: TableSort) => void
   readonly selectable: boolean
-  /** Applies to the rows that pass the filter. */
+  /** How many of the filtered rows are selected. */
   readonly selection: 'none' | 'some' | 'all'
   readonly onSelectAll: () => void
 }

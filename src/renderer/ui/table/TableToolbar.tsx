@@ -26,7 +26,7 @@ export interface TableToolbarProps<Row> {
   readonly end: ReactNode
 }
 
-/** The number of buttons that a joined facet shows in a narrow toolbar. */
+/** The number of filter buttons that a button group shows in a narrow toolbar. */
 const DEFAULT_NARROW_OPTIONS = 3
 
 /** `/` focuses the filter from anywhere on the page. Esc clears it, and a second Esc blurs it. */

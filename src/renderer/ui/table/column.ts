@@ -54,7 +54,7 @@ export interface Facet<Row> {
   readonly render?: (value: string) => ReactNode
   /** Unlisted values follow in alphabetical order. */
   readonly order?: readonly string[]
-  /** The number of buttons that a joined facet shows in a narrow toolbar. Default: 3. */
+  /** The number of filter buttons to show in a narrow toolbar. Default: 3. */
   readonly maxNarrowOptions?: number
 }
 

@@ -1,4 +1,4 @@
-// Copies highlighted rows as tab-separated text for spreadsheets. The browser does not, because rows use grid layout.
+// Copies selected rows as tab-separated text for spreadsheets. The browser's default does not work with grid layout.
 import type { ClipboardEvent } from 'react'
 import classes from './DataTable.module.css'
 

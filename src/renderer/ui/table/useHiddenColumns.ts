@@ -48,6 +48,6 @@ function write(key: string, overrides: ColumnOverrides): void {
   try {
     localStorage.setItem(key, JSON.stringify(overrides))
   } catch {
-    // A browser without storage: the choice is simply not remembered.
+    // If storage is unavailable, the column selection is not saved.
   }
 }

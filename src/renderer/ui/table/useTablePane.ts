@@ -17,7 +17,7 @@ export interface PaneControl {
   readonly onChange: (id: string | null) => void
 }
 
-/** At this width, half of the window would otherwise be empty. */
+/** The minimum table width for showing the details pane at the side. */
 const SIDE_PANE_MIN_WIDTH_PX = 1900
 /** Avoids rendering the pane for every row while an arrow key is held. */
 const DEBOUNCE_MS = 120

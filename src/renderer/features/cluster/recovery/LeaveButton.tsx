@@ -1,4 +1,4 @@
-// Works even if the cluster state cannot be loaded.
+// A button for leaving the swarm, which works even if the cluster state cannot be loaded.
 import { Button } from '@mantine/core'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'

@@ -1,4 +1,4 @@
-// Lists each manager's directly probed status, with a button to connect to it.
+// Lists the managers with the status that each one reported, and a button to connect to each.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../../shared/model/connection.ts'
@@ -41,7 +41,7 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
   )
 }
 
-/** Opens a saved connection to the manager, or repoints the current one so that the swarm is not listed twice. */
+/** Opens the manager's saved connection. If there is none, edits the current connection to avoid listing the swarm twice. */
 export function ConnectTo({
   connection,
   manager,

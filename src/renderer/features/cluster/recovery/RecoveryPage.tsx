@@ -1,4 +1,4 @@
-/** The standalone route, used when the swarm has regained quorum or never lost it. */
+/** The recovery view as a regular page, for a swarm that currently has quorum. */
 import { useCluster } from '../../../api/cluster.ts'
 import { RecoveryView } from './RecoveryView.tsx'
 

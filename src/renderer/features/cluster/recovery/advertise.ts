@@ -1,9 +1,9 @@
 import type { Connection } from '../../../../shared/model/connection.ts'
 
 /**
- * Prefers the connection's address if the host has it, since it could belong to a router instead. Otherwise,
- * uses the host's first address. Returns an empty string if there is no candidate.
- * @param hostAddresses most likely first, or empty if unknown
+ * Suggests the connection's address if it is assigned to the host (it could belong to a NAT router), and
+ * otherwise the host's first address. Returns an empty string if there is no candidate.
+ * @param hostAddresses the host's IP addresses, best candidate first. Empty if unknown.
  */
 export function suggestAdvertiseAddress(
   { endpoint }: Pick<Connection, 'endpoint'>,

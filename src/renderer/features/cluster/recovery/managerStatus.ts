@@ -21,7 +21,7 @@ export const getManagerStatus = (state: ManagerDiagnosis['state']): LabeledStatu
 /** True if the manager can count toward quorum. */
 export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connected' || state === 'running'
 
-/** With quorum, reports only how many managers Swarmdeck can reach, because the others may still be up. */
+/** If the swarm has quorum, the text says "reachable" instead of "up", because unreachable managers may be running. */
 export function describeQuorum({ managers, needed, up, quorum }: Recovery): string {
   const count = `${up} of ${formatPlural(managers.length, 'manager')}`
   if (quorum) return `The swarm has a leader. ${count} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`

@@ -6,7 +6,7 @@ import { keys } from '../../../api/queries.ts'
 import { suggestAdvertiseAddress } from './advertise.ts'
 
 export interface Addresses {
-  /** Most likely first. Empty if unknown. */
+  /** The host's IP addresses, best candidate first. Empty if unknown. */
   readonly available: readonly string[]
   readonly suggested: string
 }
