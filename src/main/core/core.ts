@@ -15,7 +15,7 @@ import { lateBinding } from './lateBinding.ts'
 
 export interface Core {
   readonly deps: AppDeps
-  /** The caller for work that Swarmdeck starts automatically. */
+  /** The caller identity for actions that Swarmdeck starts automatically. */
   readonly self: Caller
   readonly store: Store
   readonly linkDeps: LinkDeps

@@ -5,7 +5,7 @@ export interface SecretStore {
   readonly persistent: boolean
   /** Explains to the user why secrets are not saved. Null if they are. */
   readonly reason: string | null
-  /** The source of the key. Each host preserves secrets that only the other host can decrypt. Default: `keychain`. */
+  /** Where the encryption key is stored. Secrets encrypted with the other key are preserved. Default: `keychain`. */
   readonly sealer?: 'keychain' | 'keyFile'
   seal(secret: string): Promise<Uint8Array>
   open(sealed: Uint8Array): Promise<string>
@@ -20,7 +20,7 @@ export type Log = (
   fields?: Readonly<Record<string, unknown>>,
 ) => void
 
-/** How long a host must let `App.close` wait for canceled work to clean up. */
+/** How long `App.close` may wait for canceled work to clean up. The host must not exit earlier. */
 export const SHUTDOWN_TIMEOUT_MS = 60_000
 
 export interface AppDeps {
@@ -42,7 +42,7 @@ export interface AppDeps {
   readonly fetch?: typeof fetch
   /** False while this computer has no network connection. Default: always online. */
   readonly isOnline?: () => boolean
-  /** Shows a native dialog, which a compromised page cannot answer. Omitted by hosts without native dialogs. */
+  /** Shows a native confirmation dialog, if the host has one. A compromised renderer cannot bypass it. */
   readonly confirm?: (question: string, detail: string, confirmLabel: string) => Promise<boolean>
   /** Starts the simulated swarm on a private socket. By default it runs in this process. */
   readonly startDemo?: (size: {

@@ -11,11 +11,11 @@ export interface Feature {
   readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
   /** Starts the background jobs, which must check the lease themselves. @returns a function that stops them */
   readonly background?: (lease: Lease) => () => void
-  /** Runs after running work has stopped. Connections stay open until a returned promise resolves or shutdown times out. */
+  /** Called at shutdown, after operations have stopped. Connections stay open until this resolves or times out. */
   readonly close?: () => void | Promise<unknown>
 }
 
-/** The intersection of one property across features. Exact keys make a missing handler, action or tool a compile error. */
+/** Combines one property of all features, so that a missing handler, action or tool is a compile error. */
 type Merged<Features, Key extends keyof Feature> = Features extends readonly [infer First, ...infer Rest]
   ? (First extends Record<Key, infer Value> ? Result<Value> : unknown) & Merged<Rest, Key>
   : unknown

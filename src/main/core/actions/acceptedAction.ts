@@ -31,7 +31,7 @@ export interface StepStatus {
 export type FollowPlan =
   /** The new tasks are running and stable, or a job has finished. `rollback`: the user requested a rollback. */
   | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
-  /** The service was started as a job, whatever its mode, and its run has finished. */
+  /** Done when the run has finished. The service is treated as a job even if it is not in job mode. */
   | { readonly kind: 'jobEnds'; readonly serviceId: string }
   /** The last task of a removed service is gone. */
   | { readonly kind: 'tasksGone'; readonly serviceId: string }
@@ -60,7 +60,7 @@ export type FollowPlan =
       readonly kind: 'steps'
       readonly run: (tools: StepTools, signal: AbortSignal) => AsyncIterable<StepStatus>
     }
-  /** The action is complete once accepted. `detail` gives the result in one clause. */
+  /** The action is complete once accepted. `detail` briefly describes the result. */
   | { readonly kind: 'nothing'; readonly detail: string }
 
 export interface AcceptedAction {
@@ -74,7 +74,7 @@ export interface AcceptedAction {
   /** Warnings that the Docker CLI would print, such as a digest that could not be resolved. */
   readonly warnings: readonly string[]
   readonly undo: Action | null
-  /** The action with resolved details (names, labels to remove), so that its command line is exact. */
+  /** The action with its names and labels resolved, so that the equivalent CLI command can be shown. */
   readonly action: Action
   /** Set if the command lines cannot be derived from the action alone. */
   readonly commands?: readonly string[]
@@ -84,12 +84,13 @@ export interface AcceptedAction {
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
   readonly onEnd?: (state: OperationState, detail: string) => void
   /**
-   * Temporary changes that are in place right now, one sentence each, ending with the command that reverts it. Shutdown reports
-   * them if the cleanup fails. Replica counts recorded in `replicaJournal` are reported without this.
+   * Describes each active temporary change and the command that reverts it. Shown if the cleanup at shutdown
+   * fails. Replica counts in `replicaJournal` are reported separately.
    */
   readonly leftovers?: () => readonly string[]
   /**
-   * Reverts a temporary change that a stop by the user leaves for Undo. Runs at shutdown, after the steps have ended.
+   * If the user stops an operation, a temporary change may stay until they select Undo. This reverts the change
+   * when Swarmdeck quits, after the steps have ended.
    * @returns a sentence for the audit log, or null if there was nothing to revert
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>

@@ -1,4 +1,4 @@
-// How long Swarmdeck waits for Docker.
+// Timeouts for Docker operations.
 import { AppError } from '../../../shared/errors.ts'
 
 const MINUTE_MS = 60_000
@@ -12,7 +12,7 @@ export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS
 /** A running job shows no progress, so only its total time is limited. */
 export const JOB_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
-/** For a request that may restore a stopped service: giving up early would leave the service stopped. */
+/** Deliberately long: the request may be restarting a stopped service, which stays down if we give up. */
 export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 
 export const formatTimeout = (ms: number): string =>

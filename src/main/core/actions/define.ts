@@ -17,7 +17,7 @@ export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pic
 export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
   /** False if the action opens its own connections. It must not use `context.engine`, which may not be running yet. */
   readonly needsEngine?: false
-  /** Changes nothing. Throws the errors of `run` that can be predicted. */
+  /** Describes the effects without changing anything. Throws if `run` is known to fail. */
   readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>
   /** Resolves once the engine has accepted the action. */
   readonly run: (action: Input, context: ActionContext<Tools>) => Promise<AcceptedAction>

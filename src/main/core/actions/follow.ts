@@ -1,4 +1,4 @@
-// Polls an accepted action once a second until it finishes, and waits out lost connections.
+// Polls an accepted action once a second until it finishes, and retries if the connection is lost.
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FollowPlan } from './acceptedAction.ts'
@@ -67,14 +67,14 @@ export async function* runFollower(
     disconnectedSince = null
     last = status
     const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
-    // A new timeout starts a new wait, as when a job ends during a drain.
+    // Restart the stall timer when the timeout changes, for example when a job ends during a drain.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
     await pause(POLL_INTERVAL_MS, signal)
   }
 }
 
-/** These clear up automatically or when the user reconnects. The change continues in the cluster meanwhile. */
+/** Errors that end when the connection is restored. Docker continues the change in the meantime. */
 const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'connection.notConnected',
   'link.lost',

@@ -13,7 +13,7 @@ import type { ServiceSnapshot } from './serviceConvergence.ts'
 import { StallTimer, type FollowStatus } from './follower.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
-/** After a failure, Docker has this long to create another task. */
+/** If Docker does not replace a failed task within this time, the job counts as failed. */
 const ABANDONED_AFTER_MS = 15_000
 /** Without `max_attempts`, Docker retries forever. The job then counts as failed after this many failures and this much time. */
 const MIN_FAILURES = 3
@@ -29,7 +29,7 @@ export class JobRun {
   #startedAt: number | null = null
   #firstFailureAt: number | null = null
   #abandonedSince: number | null = null
-  /** Remembered, because Docker keeps only the last few tasks of a slot. */
+  /** Failed tasks seen so far. Docker itself keeps only the last few tasks of each slot. */
   readonly #failed = new Map<string, Task>()
   readonly #stall = new StallTimer()
 
@@ -128,7 +128,7 @@ function countRuns({ service: { mode }, tasks }: JobSnapshot): number {
   return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(getSlotKey)).size
 }
 
-/** As in ` on node2 with exit code 3`. */
+/** Returns a suffix such as ` on node2 with exit code 3`. */
 function describeExit(task: Task, { service, nodes }: JobSnapshot): string {
   return /non-zero exit/.test(task.error ?? '') && task.exitCode !== null
     ? `${onNodes([task], nodes)} with exit code ${task.exitCode}`
@@ -151,7 +151,7 @@ const LOG_TIMEOUT_MS = 10_000
 const LOG_ATTEMPTS = 3
 const LOG_RETRY_DELAY_MS = 500
 
-/** The last lines of the task that failed last, or of the tasks that completed last. Tasks are read by id, so clocks do not matter. */
+/** Returns the last log lines of the latest failed or completed tasks. Filters by task ID to avoid clock skew. */
 export async function readJobOutput(
   engine: Engine,
   tasks: readonly Task[],
@@ -172,7 +172,7 @@ export async function readJobOutput(
   return outputs.flat()
 }
 
-/** A busy node can miss the manager's request for the log, so an error or the empty log of a failed task is retried. */
+/** Retries after an error, or if a failed task's log is empty, because a busy node can miss the log request. */
 async function readTaskOutput(
   engine: Engine,
   task: Task,

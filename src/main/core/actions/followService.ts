@@ -20,7 +20,7 @@ const DEFAULT_MONITOR_NS = 5e9
 interface ServiceWithTasks {
   readonly raw: RawService
   readonly service: ReturnType<typeof normalizeService>
-  /** The tasks of its current spec; for a job, of its current run. */
+  /** The tasks that use the current spec. For a job, only the tasks of the current run. */
   readonly tasks: readonly Task[]
   /** After a rollback, all tasks of the service, including those of the failed update. Otherwise empty. */
   readonly tried: readonly Task[]
@@ -37,7 +37,7 @@ interface FollowOptions {
   readonly read?: ServiceReader
   /** Follows the service as a job, whatever its mode. */
   readonly asJob?: boolean
-  /** A job counts as converged once Docker has accepted the change. */
+  /** If true, do not wait for a job to finish. */
   readonly skipJob?: boolean
 }
 
@@ -49,7 +49,7 @@ export function followService(
 ): Follower {
   const convergence = new ServiceConvergence(rollback)
   const job = new JobRun()
-  // Both have their own deadlines, and end as `failed` instead of throwing.
+  // `ServiceConvergence` and `JobRun` enforce their own timeouts, so disable the generic timeout.
   const timeoutMs = Infinity
   return {
     resume: () => {
@@ -82,11 +82,11 @@ export function followService(
   }
 }
 
-/** Scaling to 0 is a stop, not a run. */
+/** Whether updating the service starts a job run. Scaling a run-once service to 0 does not. */
 const startsRun = (service: Service): boolean =>
   isJob(service) || (isRunOnce(service) && (service.mode.kind !== 'replicated' || service.mode.replicas > 0))
 
-/** @param record a task, or the JobStatus of a service; 0 for other services and their tasks */
+/** Returns the job iteration of a task or of a service's JobStatus, or 0 if the service is not a job. */
 const iterationOf = (record: unknown): number => numberOf(getPath(record, 'JobIteration', 'Index'))
 
 const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
@@ -127,7 +127,7 @@ export function createBatchReader(): ServiceReader {
             limit,
           )
         }
-        // If a service is removed between the two requests, Docker refuses the tasks of all of them.
+        // Retry once: the whole task query fails if a service is removed between the two requests.
         return readAll().catch((error: unknown) => {
           if (error instanceof AppError && error.code === 'engine.notFound') return readAll()
           throw error

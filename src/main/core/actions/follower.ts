@@ -10,7 +10,7 @@ export interface FollowStatus {
   readonly state: OperationState
   /** Null if there is nothing to count. */
   readonly progress: { readonly done: number; readonly total: number } | null
-  /** One clause. */
+  /** A short status message. */
   readonly detail: string
   /** New log lines since the last poll. */
   readonly log: readonly string[]
@@ -63,7 +63,7 @@ export class StallTimer {
     return nowMs - this.#progressAt
   }
 
-  /** The time since the last check does not count, because the cluster was unreachable. */
+  /** Excludes the time since the last check from the timer. Called when the cluster was unreachable. */
   skipTo(nowMs: number): void {
     if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
     this.#checkedAt = nowMs

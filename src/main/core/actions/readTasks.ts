@@ -5,7 +5,7 @@ import { requestJson } from '../docker/readRequests.ts'
 import { parseList } from '../docker/fieldSchemas.ts'
 import { normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'
 
-/** GET /tasks with these filters. @param keep for conditions that Docker has no filter for */
+/** GET /tasks with these filters. `keep` is an additional client-side filter. */
 export async function readTasks(
   engine: Engine,
   filters: Readonly<Record<string, readonly string[]>>,

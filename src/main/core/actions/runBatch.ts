@@ -71,10 +71,10 @@ export async function* runBatch(
   }
 }
 
-/** The steps show the rest. */
+/** Limits the summary only. Each step still shows its own error. */
 const MAX_LISTED_ERRORS = 4
 
-/** The sentences that follow the first error's message. */
+/** Returns the messages of the remaining errors, to append to the first error's message. */
 function describeOtherErrors(errors: readonly AppError[]): string[] {
   const messages = [...new Set(errors.map(({ message }) => message))].slice(0, MAX_LISTED_ERRORS)
   const unlisted = errors.length - messages.length

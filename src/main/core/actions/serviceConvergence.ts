@@ -46,11 +46,11 @@ type TaskCounts = Pick<FollowStatus, 'progress' | 'log'> & {
   readonly runningTasks: string
   /** Slots whose task completed and will not be restarted. */
   readonly completedSlots: ReadonlySet<string>
-  /** Follows the count, as in `2 of 3 running`. */
+  /** The word after the task count, such as `running` in `2 of 3 running`. */
   readonly stateLabel: string
 }
 
-/** Whether `tried` is needed: after a rollback, the failed task does not have the current spec. */
+/** In these states the caller must load all tasks (`tried`), because the failed task may have another spec. */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
 
@@ -245,8 +245,8 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   const stopping = tasks.filter(({ phase }) => phase === 'stopping')
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
-    return settled || tasks.length > 0 ? 'the tasks do not keep running' : 'the tasks are not starting'
-  // The task that blocks the update may be of the previous spec, and so not among `tasks`.
+    return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
+  // Check all nodes: the blocking task may use the previous spec, and `tasks` would not include it.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,

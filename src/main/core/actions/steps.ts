@@ -14,7 +14,7 @@ export interface StepProgress {
   readonly detail: string
   readonly progress?: StepStatus['progress']
   readonly log?: readonly string[]
-  /** Docker does the rest, so dependent steps can start while this step is still being followed. */
+  /** True once Docker has accepted the request. Dependent steps can then start without waiting for this step. */
   readonly isAccepted?: boolean
   /** The cluster is temporarily unreachable; `detail` gives the reason. */
   readonly isUnreachable?: boolean
@@ -48,7 +48,7 @@ export interface Step {
 }
 
 export interface StepsSummary {
-  /** One clause about the overall progress. If missing or null, the latest step update is shown. */
+  /** A short description of the overall progress. If missing or null, the latest step update is shown. */
   now?(): string | null
   /** The result after all steps have run. A plain string means `converged`. */
   done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode'>
@@ -313,7 +313,7 @@ class StepTracker {
     return { state: 'running', progress: this.#sum(), detail, log, steps: [...this.#list] }
   }
 
-  /** The sum for parallel steps. For sequential steps, the most recent progress. */
+  /** Returns the total progress of parallel steps, or the latest progress of sequential steps. */
   #sum(): StepStatus['progress'] {
     const counts = [...this.#progress.values()].filter((each) => each !== null)
     if (!this.#steps.some(({ needs }) => needs !== undefined))

@@ -1,4 +1,4 @@
-// Sends the output of verbose work to the operation log in batches, a few times per second.
+// Sends command output to the operation log in batches, a few times per second.
 import type { StepProgress } from './steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 

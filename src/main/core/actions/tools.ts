@@ -11,8 +11,8 @@ import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionContext, PreviewBody } from './define.ts'
 
 /**
- * Available to every action. Features supply the second group through `Feature.tools`, so an action can use these tools without
- * importing the supplier. Tools that only one feature needs belong in that feature's `tools.ts`.
+ * Dependencies available to every action. Features provide some of them through `Feature.tools`, so actions
+ * need not import those features. A dependency that only one feature uses belongs in its own `tools.ts`.
  */
 export interface ActionTools {
   readonly connection: { readonly id: string; readonly name: string }
@@ -45,7 +45,7 @@ export interface ActionTools {
   readonly imageUses: ImageUses
   /** The in-process registry that delivers images over node connections. */
   imageRegistry(): Promise<ImageRegistry>
-  /** The image with the newest tag within `step`. Errors: `registry.refused`, `registry.unreachable`. */
+  /** Finds the newest tag in the version range that `step` allows. Errors: `registry.refused`, `registry.unreachable`. */
   newestImage(
     image: string,
     step: 'patch' | 'minor',
@@ -54,11 +54,11 @@ export interface ActionTools {
   ): Promise<string>
   /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
   readonly replicaJournal: ReplicaJournal
-  /** For an action that knows its changes only once it runs. Errors: `data.atRisk`. */
+  /** Throws `data.atRisk` if the changes endanger data. For actions whose changes are not known in advance. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
-  /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
+  /** Updates backup rules after a volume has moved. @returns the names of the changed rules */
   readonly followMove: (move: DataMove) => readonly string[]
-  /** Set if the caller is a rule. */
+  /** Set if an automation rule started the action. */
   readonly imageRule?: ImageRule
 }
 
@@ -67,7 +67,7 @@ export type GetTools = (connection: ActionTools['connection'], caller?: Caller) 
 
 /** Updates a stack's file along with its service, so that the next deploy does not revert the change. */
 export interface StackFileTools {
-  /** Adds the effect on the file to a preview. */
+  /** Adds the stack file changes to an action preview. */
   preview(
     context: ActionContext,
     request: StackFileRequest,
@@ -97,13 +97,13 @@ export interface Pin {
   /** The service id. */
   readonly id: string
   readonly name: string
-  /** Ids of the nodes with its data; empty if it may run anywhere. */
+  /** IDs of the nodes that hold the service's data. Empty if the service can run on any node. */
   readonly nodes: readonly string[]
   /** Added to the spec; empty if the service's own constraints are enough. */
   readonly constraints: readonly string[]
 }
 
-/** Survives a crash, so that the next start removes the constraints. Errors: `store.failed`. */
+/** Persists temporary placement constraints, so they can be removed after a crash. Errors: `store.failed`. */
 export interface PinJournal {
   get(serviceId: string): Pin | null
   add(pin: Pin): void
@@ -116,7 +116,7 @@ export interface PinJournal {
 export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
   forget(serviceId: string): void
-  /** Keeps stopped services on their nodes. */
+  /** Temporary placement constraints that make stopped services restart on the same nodes. */
   readonly pins?: PinJournal | undefined
 }
 
@@ -144,10 +144,10 @@ export interface NewestImageOptions {
 
 /** The calling rule's state from earlier runs. */
 export interface ImageRule {
-  /** A one-time rule that has not succeeded yet. */
+  /** True if the rule runs only once and has not succeeded yet. */
   readonly isOneTime: boolean
   readonly hasSucceeded: boolean
-  /** Saves `lastImage`, and adds `rejected` to `except`, in the rule's action for this service. */
+  /** Updates the rule for this service: saves `lastImage` and adds `rejected` to the images to skip. */
   remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
 }
 
@@ -160,7 +160,7 @@ export interface SpecChange {
   readonly restarts: boolean
   /** Whether new constraints may let a waiting task start. */
   readonly placesWaitingTask?: boolean
-  /** The caller pins the service while its tasks start, so it moves only if its node cannot take them. */
+  /** True if the caller pins the service to its node. Tasks then move only if that node cannot run them. */
   readonly isPinned?: boolean
 }
 
@@ -172,9 +172,9 @@ export interface DataMove {
   readonly nodes: ReadonlyArray<{
     readonly id: string
     readonly hostname: string
-    /** How a rule should name the node. */
+    /** The value that backup rules use to refer to this node. */
     readonly reference: string
   }>
-  /** A service may still write to the old volume, so rules must cover both. */
+  /** True if a service may still write to the old volume. Backup rules must then include both volumes. */
   readonly isOldInUse: boolean
 }

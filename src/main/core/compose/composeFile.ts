@@ -4,7 +4,7 @@
 // `logging: {}`, `limits: {}`, `update_config: {}`, `driver_opts: {}`) stay empty, because the CLI sends them.
 
 export type Mapping = Readonly<Record<string, string>>
-/** A `KEY` that has no value and is not in the environment is null and is passed on as unset. */
+/** Null marks a variable with no value in the file or the environment. It is sent to Docker as a bare `KEY`. */
 export type NullableMapping = Readonly<Record<string, string | null>>
 
 export interface ComposeFile {
@@ -127,7 +127,7 @@ export interface ComposeObjectUse {
   readonly target?: string
   readonly uid?: string
   readonly gid?: string
-  /** As a number: 0444 is 292. */
+  /** The file mode, such as 292 for octal 0444. */
   readonly mode?: number
 }
 

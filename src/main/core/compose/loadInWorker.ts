@@ -17,7 +17,7 @@ let idleTimer: NodeJS.Timeout | undefined
 
 export interface LoadRequest {
   readonly source: StackSource
-  /** Returns only the check, because transferring a large parsed file is slow. */
+  /** If true, return only the validation result, because transferring a large parsed file is slow. */
   readonly onlyCheck: boolean
 }
 
@@ -44,7 +44,7 @@ async function load(request: LoadRequest, signal: AbortSignal): Promise<LoadResu
 
 function start(): Worker {
   const worker = new Worker(resolveWorkerFile('loadWorker', join(import.meta.dirname, 'loadWorker.ts')))
-  // A pending request gets the error through its own listener.
+  // Ignore errors here. `sendRequest` has its own error listener.
   worker.on('error', () => {})
   worker.on('exit', () => {
     if (thread === worker) thread = null

@@ -237,7 +237,7 @@ describe('referenced files', () => {
     const { env: _, ...rest } = given
     const imported = { ...rest, env: {}, origin: { folder: '/srv/shop', home: '/home/reader' } }
     expect(loadStack(imported)).toEqual(loadStack(given))
-    // The caller passed the whole environment of a shell that was in another folder.
+    // Simulate a caller whose PWD points to another folder.
     const elsewhere = loadStack({ ...imported, env: { PWD: '/builds/ci' } })
     expect(elsewhere.file?.services[0]?.volumes?.[0]?.source).toBe('/srv/shop/a')
   })
@@ -249,7 +249,7 @@ describe('referenced files', () => {
     expect(kept.file?.secrets['key']).toEqual({ file: './key.txt' })
     const again = loadStack(source({ ...files, 'key.txt': 'hush' }, { kept: ['key.txt'] }))
     expect(Buffer.from(again.file?.secrets['key']?.data ?? []).toString()).toBe('hush')
-    // Only secrets can be kept without their file.
+    // A deployed secret can be reused without its file, but a config cannot.
     const config = { 'stack.yml': `${web('')}configs:\n  key: {file: ./key.txt}\n` }
     expect(codes(source(config, { kept: ['key.txt'] }))).toEqual(['error compose.fileMissing'])
   })

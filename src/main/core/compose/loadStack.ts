@@ -51,7 +51,7 @@ export function loadStack(source: StackSource): LoadResult {
   )
   const isComplete = problems.errors === 0 && trees.length === source.compose.length
   const file = isComplete ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
-  // Single-host files get these checks after they have been adapted.
+  // Skip these checks for single-host Compose files, which must be adapted first.
   if (file !== null && isSwarmCompatible && problems.errors === 0) {
     const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
     reportConversionProblems(file, nearestTo, problems)

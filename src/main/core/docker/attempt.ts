@@ -4,7 +4,7 @@ import type { PromptUser, Attempt } from '../endpoints/linkDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { lowerFirst } from '../../../shared/text/strings.ts'
 
-/** Slightly below the 10 s that a user should wait at most. */
+/** Keeps the user's total wait under 10 s. */
 const ATTEMPT_TIMEOUT_MS = 9000
 const TCP_TIMEOUT_MS = 6000
 

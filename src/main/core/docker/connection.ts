@@ -16,7 +16,7 @@ import { waitUntilReady } from './waitUntilReady.ts'
 
 export type { LinkDeps } from '../endpoints/linkDeps.ts'
 
-/** A resume restarts a connection attempt that is older than this: it probably started on the previous network. */
+/** After a wake or network change, restart attempts older than this, which probably used the old network. */
 const STALE_ATTEMPT_MS = 2_000
 
 export class EngineConnection {
@@ -28,7 +28,7 @@ export class EngineConnection {
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
-  /** Null once the server has prompted the user, because a restart would repeat the prompt. */
+  /** Set to null when the server prompts the user, so that the attempt is not restarted and prompts only once. */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
@@ -112,7 +112,7 @@ export class EngineConnection {
     this.#listeners.clear()
   }
 
-  /** The heartbeat checks an open connection. A failure that needs the user, such as a wrong password, is not retried. */
+  /** Reconnects after a wake or network change, unless already connected or the failure needs user input. */
   #resume(): void {
     const startedAt = this.#attempt === null ? null : this.#attemptStartedAt
     const isStale = startedAt !== null && Date.now() - startedAt > STALE_ATTEMPT_MS
@@ -221,7 +221,7 @@ export class EngineConnection {
   }
 
   #reportStep(step: string): void {
-    // A manual retry after giving up reports `connecting`, so that callers wait for it.
+    // Only an ongoing reconnect keeps its state. A manual retry reports `connecting`, so callers wait for it.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
       this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
     else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })

@@ -77,7 +77,7 @@ export async function* execStream(
   })
   if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
-  /** Held back because Docker reports a missing executable as if it were the command's output. */
+  /** Output that may be Docker's "executable not found" error, which arrives like normal command output. */
   let startError: Buffer | null = null
   let isFirst = true
   try {
@@ -122,7 +122,7 @@ async function writeInput(
   })
   try {
     for await (const chunk of input) {
-      // If the command exited early, its output gives the reason.
+      // Stop writing if the command exited early. Its output explains why.
       if (!stream.writable) return
       if (stream.write(chunk)) continue
       await new Promise<void>((resolve) => (resume = resolve))

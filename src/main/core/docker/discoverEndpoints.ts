@@ -80,7 +80,7 @@ async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<Disc
     endpoints.push({
       ...toDiscovered('sshConfig', alias, found.data, savedAs),
       address: addressOf(data),
-      // Earlier versions saved the address.
+      // Also match by address, because earlier releases saved the address instead of the alias.
       savedAs: savedAs(found.data) ?? savedAs(data),
     })
   }

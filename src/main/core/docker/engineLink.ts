@@ -15,13 +15,13 @@ export interface EngineLink {
   readonly certificateUntil: string | null
   /** Returns the round-trip time in milliseconds. Uses a dedicated socket so that streams cannot block it. */
   ping(signal: AbortSignal): Promise<number>
-  /** A large response can delay a ping. As long as this count grows, the peer is alive. */
+  /** Total bytes received. A rising count shows that the peer is alive, even if a large response delays a ping. */
   bytesRead(): number
   /** Whether a request, stream or terminal is active. */
   inUse(): boolean
   /** Marks the peer as unresponsive, which fails pending requests and notifies terminals. */
   setSilent(isSilent: boolean): void
-  /** Terminals stay open. */
+  /** Fails all active requests but leaves terminals open. */
   endRequests(reason: AppError): void
   /** The listener is called once if the transport closes unexpectedly. */
   onLost(listener: (error: AppError) => void): void
@@ -61,7 +61,7 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
       },
       via: transport.via,
       certificateUntil: transport.certificateUntil?.() ?? null,
-      // Docker closes sockets that have been idle for a few minutes.
+      // Retry once, because Docker closes sockets that have been idle for a few minutes.
       ping: (pingSignal) => retryOnce(() => ping(pingAgent, pingSignal), pingSignal),
       bytesRead: () => transport.bytesRead(),
       inUse: () => agent.inUse,

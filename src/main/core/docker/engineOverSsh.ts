@@ -14,7 +14,7 @@ import { SshLink } from './sshLink.ts'
  * one for the ping and one for short commands.
  */
 const MAX_SESSIONS = 8
-/** The lower limit if terminals and scripts share the SSH connection. */
+/** A reduced limit, used if terminals and scripts share the SSH connection. */
 const MAX_SESSIONS_WHEN_SHARED = 3
 
 /**

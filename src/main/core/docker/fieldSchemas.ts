@@ -47,7 +47,7 @@ export const list = <S extends z.ZodType>(item: S) =>
     .nullish()
     .transform((value) => value ?? [])
 
-/** Go's zero time means never. */
+/** A timestamp. Go's zero time (year 1) is treated as unset. */
 export const time = z
   .string()
   .nullish()

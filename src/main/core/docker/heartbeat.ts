@@ -21,7 +21,7 @@ export const defaultHeartbeatTiming: HeartbeatTiming = {
   timeoutMs: 30_000,
 }
 
-/** After a wake, a connection is probably dead, so it gets less time to answer. */
+/** A shorter ping timeout after the computer wakes up, when the connection is probably dead. */
 const RESUME_SILENCE_MS = 2_000
 
 /**
@@ -93,7 +93,7 @@ async function pingWithWatchdog(
         new AppError('link.lost', `Docker has not responded for ${Math.round((now - lastDataAt) / 1000)} s.`),
       )
   }
-  // A busy event loop runs timers before it reads: setImmediate lets what has arrived be counted first.
+  // Defer the check with setImmediate, so that a busy event loop reads pending socket data first.
   const timer = setInterval(() => setImmediate(check), Math.min(500, timing.silenceMs / 4))
   try {
     return await link.ping(AbortSignal.any([signal, silent.signal]))

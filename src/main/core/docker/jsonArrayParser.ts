@@ -4,7 +4,7 @@ const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c]
 const [OPEN_ARRAY, OPEN_OBJECT, CLOSE_ARRAY, CLOSE_OBJECT] = [0x5b, 0x7b, 0x5d, 0x7d]
 
 export class JsonArrayParser {
-  /** Bytes not yet returned. If the input is not an array, this ends up holding all of it. */
+  /** Unparsed bytes. If the input is not an array, the whole input is buffered here. */
   #rest: Buffer[] = []
   #depth = 0
   #inString = false

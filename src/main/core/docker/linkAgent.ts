@@ -17,7 +17,7 @@ export type Dial = () => Duplex
 const QUEUE_CHECK_INTERVAL_MS = 200
 /** How long a request may wait for a free socket. */
 const MAX_QUEUE_WAIT_MS = 8000
-/** Terminals can never take these sockets. */
+/** The number of sockets reserved for API requests, which terminals cannot use. */
 const RESERVED_REQUEST_SOCKETS = 2
 
 /**
@@ -74,7 +74,7 @@ export class LinkAgent extends http.Agent {
     // Node has no error listener between the end of a response and the socket's return to the pool, so an
     // abort in that window would be an uncaught exception.
     socket.on('error', () => {})
-    // Node stops counting an upgraded socket and would open another one beyond the limit.
+    // Count upgraded sockets here, because Node stops counting them and would exceed `maxSockets`.
     socket.once('agentRemove', () => this.#trackUpgraded(socket))
     return socket
   }

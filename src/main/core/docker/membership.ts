@@ -41,7 +41,7 @@ export interface JoinOptions {
   readonly limitMs?: number
 }
 
-/** Every engine reports its membership, even without a quorum. */
+/** An engine's swarm status, which is available even without a quorum. */
 export interface SwarmMembership {
   readonly name: string
   /** Unique per engine, except on cloned servers. */

@@ -1,4 +1,4 @@
-// A computer that loses its network, with a real SSH connection to a real swarm.
+// Tests losing the local network, using a real SSH connection to a real swarm.
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
@@ -40,7 +40,7 @@ describe.skipIf(!canStartLab)('going offline, on the lab', () => {
     const connectedSince = () => links.map((link) => (link.state === 'connected' ? link.since : null))
     const expectConnected = () => expect(connectedSince()).toEqual([expect.any(String), expect.any(String)])
 
-    // The offline signal is wrong: the clusters still respond.
+    // The OS reports that it is offline, but the clusters still respond.
     await eventually(expectConnected)
     const before = connectedSince()
     app.resume()

@@ -1,5 +1,5 @@
-// Attributes a failed connection to this computer being offline. Only failures are relabeled, so a wrong offline signal never
-// hides a cluster that answers.
+// Adds "This computer is offline" to connection errors. Working connections are unaffected, even if the OS
+// wrongly reports that it is offline.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { bareHost } from '../endpoints/endpoint.ts'
@@ -20,7 +20,7 @@ function needsNetwork(endpoint: Endpoint): boolean {
   return !LOOPBACK.test(bareHost(firstHop.host))
 }
 
-/** Call while the computer is offline. Returns other errors unchanged. `isOffline` recognizes the result. */
+/** Marks a network error as caused by being offline (see `isOffline`). Call only while offline. */
 export function attributeToOffline(error: AppError, endpoint: Endpoint): AppError {
   // A host that refuses a connection is reachable.
   const isNetworkError = NETWORK_ERRORS.has(error.code) && error.details?.['reason'] !== 'refused'

@@ -42,7 +42,7 @@ export async function requestJson(
 
 /**
  * Requests a potentially long list and yields its unvalidated items in batches as they arrive.
- * @param repeated if it detects that the response is unchanged, no items are yielded
+ * @param repeated compares the response with the previous one. If they match, no items are yielded.
  * @throws the same errors as requestJson; `timeout` if Docker stops sending data
  */
 export async function requestItems(

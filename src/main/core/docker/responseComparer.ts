@@ -26,7 +26,7 @@ export class ResponseComparer {
     return this.#markChanged(chunk)
   }
 
-  /** Returns the withheld bytes if the response ended as a shorter prefix of the previous one. */
+  /** Returns the unparsed bytes if the response matched the previous one but ended earlier. */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()
   }

@@ -160,7 +160,7 @@ function toTlsError(
     return new AppError('tls.mismatch', `The certificate of ${address} is not signed by the configured CA.`, {
       cause,
     })
-  // This failure has a specific code on a read. On a write it is EPROTO, and only the message identifies it.
+  // Node reports this failure with a specific code on reads, but as EPROTO on writes, so check the message too.
   if (
     !secured &&
     /wrong.version.number|http.request|packet.length.too.long|unexpected.eof/i.test(

@@ -184,7 +184,7 @@ export async function getLatestCommit(
 async function rejectPlainFolder(url: string): Promise<void> {
   if (!(await isPlainFolder(url))) return
   throw new AppError('git.failed', `${url} is not a Git repository, so it has no commits.`, {
-    hint: 'Deploy it again after its files change.',
+    hint: 'Redeploy manually when the files in this folder change.',
   })
 }
 
@@ -322,7 +322,7 @@ export interface Branches {
   readonly commits: ReadonlyMap<string, string>
 }
 
-/** @param only queries a single branch, because a list of thousands is truncated. Errors: see `getLatestCommit`. */
+/** @param only a single branch to query, since very long lists are truncated. Errors: see `getLatestCommit`. */
 export async function listBranches(
   inputUrl: string,
   deps: GitDeps,
@@ -382,7 +382,7 @@ interface RunOptions {
   readonly limit: AbortSignal
   readonly signal: AbortSignal
   readonly url: string
-  /** Completes "could not be …" in error messages. */
+  /** The verb for error messages, as in "could not be cloned". */
   readonly operation: 'cloned' | 'read' | 'written to'
   readonly timeoutMs: number
   readonly env?: Readonly<Record<string, string>>
@@ -390,7 +390,7 @@ interface RunOptions {
   readonly fullOutput?: true
 }
 
-/** Passes credentials in the environment, which other users cannot read. Git sends them only to this server. */
+/** Passes credentials through environment variables to hide them from other users. Scoped to this server. */
 function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
   const server = gitServerOf(url)
   const login = server === null ? null : (gitLogin?.(server) ?? null)
@@ -423,7 +423,7 @@ const GIT_OPTIONS = [
   'core.hooksPath=/dev/null',
   'protocol.ext.allow=never',
   'core.fsmonitor=false',
-  // The files go to Linux, but Git for Windows converts them to CRLF by default.
+  // Keep LF line endings for the Linux nodes. Git for Windows converts to CRLF by default.
   'core.autocrlf=false',
   'core.eol=lf',
   'core.longpaths=true',
@@ -438,7 +438,7 @@ async function runGit(
     ...deps.env,
     LC_ALL: 'C',
     GIT_TERMINAL_PROMPT: '0',
-    // Git Credential Manager would open a sign-in window. It still provides the credentials that it has stored.
+    // Disable Git Credential Manager's sign-in window. Its stored credentials still work.
     GCM_INTERACTIVE: '0',
     GIT_ASKPASS: '',
     SSH_ASKPASS: '',

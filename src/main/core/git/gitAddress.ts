@@ -9,7 +9,7 @@ export function gitServerOf(url: string): string | null {
   return parsed === null || parsed.username !== '' ? null : parsed.origin
 }
 
-/** Whether the address is a folder. It may have been saved on another system. */
+/** Whether the address is an absolute local path, in either POSIX or Windows syntax. */
 export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(cleanTypedPath(url))
 
 /** Accepts only Git's built-in transports: https, http, ssh, git, `user@host:path`, or an absolute local path. */
@@ -18,7 +18,7 @@ export function validateGitAddress(input: string, platform = process.platform): 
   const isKnown =
     /^(https?|ssh|git):\/\/[^\s-][^\s]*$/i.test(url) ||
     /^[A-Za-z0-9_.][A-Za-z0-9_.-]*@[A-Za-z0-9][A-Za-z0-9.-]*:(?!:)[^\s]+$/.test(url) ||
-    // Except on Windows, Git would take `C:\src` for a path on the SSH host C.
+    // Accept `C:\src` only on Windows. Elsewhere, Git would treat C as an SSH host.
     (isAbsoluteLocalPath(url, platform) && !/[\0\n]/.test(url))
   if (isKnown && !url.includes('::')) return url
   throw new AppError('git.failed', `${redactUrl(url)} is not an address that Swarmdeck can clone.`, {

@@ -1,5 +1,5 @@
-// What Git knows about a checkout but the file system may not. Windows has no executable bit, and Git for Windows
-// usually checks out a symbolic link as a text file that contains the target.
+// Reads executable bits and symbolic links from the Git index. Windows has no executable bit, and Git for
+// Windows usually checks out a symbolic link as a text file that contains the target.
 import { lstat, readFile, realpath } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
@@ -7,7 +7,7 @@ import { isInsideFolder } from '../platform/paths.ts'
 
 /** All keys are absolute local paths. */
 export interface GitIndex {
-  /** Null if Git does not know them either, as for a Windows folder that is not a repository. */
+  /** The executable files. Null if unknown, such as for a Windows folder that is not a repository. */
   readonly executables: ReadonlySet<string> | null
   /** The targets of symbolic links that were checked out as text files. */
   readonly textLinks: ReadonlyMap<string, string>
@@ -41,7 +41,7 @@ export const mergeGitIndexes = (indexes: readonly GitIndex[]): GitIndex => ({
 
 const MAX_LINK_DEPTH = 40
 
-/** Like `realpath`, but also follows links that are text files. Returns null if the path leads nowhere. */
+/** Like `realpath`, but also follows symlinks checked out as text files. Null if the target does not exist. */
 export async function resolveLinks(path: string, { textLinks }: GitIndex): Promise<string | null> {
   let current = path
   for (let depth = 0; depth < MAX_LINK_DEPTH; depth++) {

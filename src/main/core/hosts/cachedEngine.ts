@@ -42,7 +42,7 @@ export class CachedEngine {
     for (const link of this.#links()) link.setSilent(isSilent)
   }
 
-  /** Terminals stay open. */
+  /** Fails all active requests but leaves terminals open. */
   endRequests(reason: AppError): void {
     for (const link of this.#links()) link.endRequests(reason)
   }

@@ -66,7 +66,7 @@ export class EngineHost implements Host {
     )
   }
 
-  /** A local socket may lead into a VM, as with Docker Desktop, which has its own files, addresses and PIDs. */
+  /** Whether Docker runs directly on this computer. Docker Desktop has a local socket but runs in a VM. */
   async #runsEngine(signal: AbortSignal): Promise<boolean> {
     if (this.#isNode !== null) return this.#isNode
     const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
@@ -81,7 +81,7 @@ export class EngineHost implements Host {
       return this.#isNode
     } catch {
       signal.throwIfAborted()
-      // The shell is needed to install, start or restart an engine that does not respond.
+      // Assume that an unresponsive engine is local, so that the shell can be used to install or restart it.
       return true
     }
   }

@@ -77,8 +77,8 @@ export interface Host {
   /** Works without Docker and survives reconnects. Errors: `ssh.*`; `host.noShell` for TLS and demo hosts. */
   shell(signal: AbortSignal): Promise<Shell>
   /**
-   * A shell next to the engine's socket, for Docker clients such as Compose. Unlike `shell`, it may be outside the VM
-   * that runs the engine. If absent, use `shell`.
+   * Returns a shell that can reach the Docker socket, for clients such as Compose. Unlike `shell`, this also
+   * works if Docker runs in a VM. If this method is absent, use `shell`.
    */
   clientShell?(signal: AbortSignal): Promise<Shell>
   /** Errors: `ssh.*`, `docker.*`. */

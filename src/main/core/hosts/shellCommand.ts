@@ -15,7 +15,7 @@ export interface ShellCommand {
   readonly hasWatchdog: boolean
   /** The line printed to stdout and stderr just before the script starts. */
   readonly scriptMarker: string
-  /** An earlier line that shows that sh started, even if sudo then failed. */
+  /** The line printed as soon as sh starts. Distinguishes a sudo failure from a missing shell. */
   readonly shellMarker: string
 }
 

@@ -120,7 +120,7 @@ export class SshHostConnection {
         () => {
           release()
           done()
-          // Nobody is viewing metrics anymore, so avoid keeping a connection to every node open.
+          // The metrics reader has stopped, so close this connection sooner if it stays idle.
           if (longRunning && Number.isFinite(this.#idleMs))
             this.#currentIdleTimeoutMs = Math.min(this.#idleMs, SHORT_IDLE_TIMEOUT_MS)
         },

@@ -5,9 +5,9 @@ import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 
-/** How long the password is withheld after sudo fails. */
+/** How long to wait before trying the password again after sudo fails. */
 const COOLDOWN_MS = 60_000
-/** A wrong password is withheld longer: pam_faillock locks an account after three failures in 15 minutes. */
+/** Wait longer after a wrong password: pam_faillock locks an account after three failures in 15 minutes. */
 const WRONG_PASSWORD_COOLDOWN_MS = 10 * 60_000
 
 /** Returns the sudo password, falling back to the SSH password. Null if unknown or not a single line. */

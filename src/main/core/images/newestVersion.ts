@@ -6,9 +6,9 @@ type Step = NonNullable<NewerTag['step']>
 interface Version {
   readonly tag: string
   readonly numbers: readonly number[]
-  /** What a change of each number means. Numbers beyond the end are patches. */
+  /** The upgrade level (major, minor or patch) of each version component. Extra components count as patches. */
   readonly steps: readonly Step[]
-  /** Tags are comparable if this matches: the `v` prefix, the number of components, and the variant without `alpine` and `builds`. */
+  /** The tag's format: prefix, component count and variant. Only tags with the same format are compared. */
   readonly kind: string
   /** The Alpine release, as in `-alpine3.22`. */
   readonly alpine: readonly number[]
@@ -29,7 +29,7 @@ function parseVersion(tag: string, path = ''): Version | null {
   const numbers = toNumbers(text)
   const [first] = numbers
   if (first === undefined) return null
-  // Since PostgreSQL 10, the second number is the bug fix.
+  // Since PostgreSQL 10, the second number is the patch version.
   const isPostgres = /(?:^|\/)postgres(?:ql(?:-repmgr)?)?$/.test(path) && first >= 10
   const fixed = variant.replace(ALPINE, '#').replaceAll(BUILD_COUNTER, '#')
   return {
@@ -66,7 +66,7 @@ export function newestVersions(
   return found.map((each) => ({ tag: each.tag, step: each.step }))
 }
 
-/** The newest tag that is at most `step` away, or `tag` if there is none. */
+/** Returns the newest tag allowed by `step` (patch, minor or major), or `tag` if there is no newer one. */
 export const newestWithin = (
   tag: string,
   tags: readonly string[],

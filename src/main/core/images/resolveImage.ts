@@ -14,11 +14,11 @@ export interface ResolvedImage {
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
   /** Why the digest is unavailable. Like the Docker CLI, Swarmdeck warns and continues. */
   readonly warning: string | null
-  /** The registry rejected the saved credentials. A service that received them could not pull the image. */
+  /** True if the registry rejected the saved credentials. Passing them to a service would break its pulls. */
   readonly isLoginRefused?: boolean
-  /** A clause that says the image is missing or private. Only nodes that already have the image can run it. */
+  /** A message, set if the image is missing or private. Only nodes that already have the image can run it. */
   readonly missing?: string
-  /** Set if the lookup failed. Unattended work must stop then. `reason` is a clause. */
+  /** Set if the lookup failed, in which case automated updates must stop. `reason` is a sentence fragment. */
   readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
 }
 

@@ -5,13 +5,13 @@ import type { RunningWork, WorkTracker } from './runningWork.ts'
 import { startPeriodicJob } from './periodicJob.ts'
 
 export interface AppStatus {
-  /** Everything that quitting would interrupt. The demo does not count. */
+  /** Work that quitting would interrupt, excluding the demo cluster. */
   readonly runningWork: readonly RunningWork[]
-  /** Automation rules, Git following and other unattended work that stops when this process exits. The demo does not count. */
+  /** The number of automation rules, Git auto-deploys and similar background jobs, excluding the demo cluster. */
   readonly enabledRules: number
-  /** Saved clusters that an enabled alert rule covers, without the demo and clusters that the user disconnected. */
+  /** The number of clusters with an enabled alert rule, excluding the demo and manually disconnected clusters. */
   readonly monitoredClusters: number
-  /** Open alerts that are not muted. The demo does not count. */
+  /** The number of open, unmuted alerts, excluding the demo cluster. */
   readonly openAlerts: number
 }
 

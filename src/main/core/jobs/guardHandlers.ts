@@ -1,4 +1,4 @@
-// Applies shutdown to every method in one place: commands are refused, and streams end before the database closes.
+// Wraps all handlers so that, during shutdown, commands are rejected and streams end before the database closes.
 import { setMaxListeners } from 'node:events'
 import type { Contract } from '../../../shared/contract/define.ts'
 import type { CoalescedSource, HandlerContext, Handlers } from '../../../shared/contract/index.ts'
@@ -13,7 +13,7 @@ export interface ShutdownSignals {
   readonly finished: AbortSignal
 }
 
-/** The cleanup may need the user to restore a connection. */
+/** Allowed during shutdown, because the user may have to reconnect for the cleanup to finish. */
 const ALLOWED_COMMANDS = new Set(['connections.connect', 'connections.answer', 'connections.provideSecret'])
 
 export function guardHandlers<C extends Contract>(
@@ -21,7 +21,7 @@ export function guardHandlers<C extends Contract>(
   handlers: Handlers<C>,
   { started, finished }: ShutdownSignals,
 ): Handlers<C> {
-  // Every open stream listens.
+  // Remove the listener limit, because every open stream adds an abort listener.
   setMaxListeners(0, finished)
   const guard = (name: string) => {
     const { method, handler } = findMethod(contract, handlers, name)
@@ -48,7 +48,7 @@ type Stream = AsyncIterable<unknown> & Partial<CoalescedSource<unknown>>
 const isStream = (value: unknown): value is Stream =>
   typeof value === 'object' && value !== null && Symbol.asyncIterator in value
 
-/** Ends without an error, whatever the source does after the abort. */
+/** Ends the stream when the signal aborts, and ignores later errors from the source. */
 const endOnAbort = (source: Stream, signal: AbortSignal): Stream => ({
   ...(source.merge && { merge: source.merge.bind(source) }),
   ...(source.split && { split: source.split.bind(source) }),

@@ -8,7 +8,7 @@ interface Schedule {
   readonly maxAttempts?: number
   /** An abort ends the delay and throws the signal's reason. */
   readonly signal?: AbortSignal
-  /** Makes one more attempt after an abort, so that a request reports it with its own error, such as `cancelled`. */
+  /** If true, try once more after an abort, so that the request throws its own error, such as `cancelled`. */
   readonly attemptAfterAbort?: boolean
 }
 
@@ -17,11 +17,11 @@ interface WaitOptions<T> extends Schedule {
   readonly isDone: (value: T) => boolean
   /** Called before each delay, to report progress. */
   readonly onWait?: (value: T, attempt: number) => void
-  /** Thrown when the time or the attempts run out. Without it, the last value is returned. */
+  /** Creates the error to throw after the last attempt. If omitted, the last value is returned. */
   readonly timeoutError?: (value: T) => Error
 }
 
-/** Reads a value immediately, and again until it is done. An error from a callback ends the wait. */
+/** Polls a value until it meets the condition, starting immediately. Rejects if a callback throws. */
 export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
   const { timeoutMs = Infinity, maxAttempts = Infinity, signal = new AbortController().signal } = options
   const deadline = Date.now() + timeoutMs

@@ -1,4 +1,4 @@
-// Notices that the computer woke up or came back online. The desktop shell also reports a wake; the browser host has only this.
+// Detects by polling that the computer woke up or came back online. The browser host gets no OS wake events.
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from './periodicJob.ts'
 
@@ -31,7 +31,7 @@ export class WakeWatch {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Call before comparing wall-clock times: after a sleep, any timer can fire before this one. */
+  /** Checks for a wake now. Call before comparing wall-clock times, because the poll may not have run yet. */
   check(): void {
     const now = Date.now()
     const isOnline = this.#isOnline()
@@ -44,7 +44,7 @@ export class WakeWatch {
   resume(): void {
     this.#checkedAt = Date.now()
     this.#log('info', 'The computer woke up or came back online')
-    // A copy, because a listener may open a connection that subscribes.
+    // Iterate over a copy, because a listener may add more listeners.
     for (const listener of Array.from(this.#listeners)) listener()
   }
 

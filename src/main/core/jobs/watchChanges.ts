@@ -38,7 +38,7 @@ export async function* watchChanges(
   }
 }
 
-/** Yields the current value, then each different value. For data that another process can write, which no listener reports. */
+/** Polls a value and yields it initially and after each change. Use for data that another process can write. */
 export async function* pollChanges<T extends object>(
   read: () => T,
   intervalMs: number,

@@ -58,7 +58,7 @@ export class LineReader {
     // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
-    // Only a full-size piece starts a split line. A shorter one is a final line without a line break.
+    // Only a full-size piece starts a split line. A shorter piece is a last line without a line break.
     if (!ended && (continues || parsed.text.length >= PIECE_BYTES)) this.#unfinished.set(key, line)
     else {
       this.#unfinished.delete(key)

@@ -33,7 +33,7 @@ const CLOCK_SKEW_MS = 5_000
 const RECENT_TAIL_LINES = 20_000
 /** A task is assumed to write at most RECENT_TAIL_LINES in this time. */
 const RECENT_GAP_MS = 10_000
-/** The longest time that Swarm reports a disconnected node as ready. */
+/** How long Swarm can take to mark a disconnected node as down. */
 const NODE_DOWN_DELAY_MS = 60_000
 /** If there are too few sockets for one stream per service, each service is polled at this interval instead. */
 const LOG_POLL_INTERVAL_MS = 1_000
@@ -262,7 +262,7 @@ export class LogFollower {
     }
   }
 
-  /** Services can be added to or removed from the target. */
+  /** Opens and closes log streams as services are added to or removed from the target. */
   #syncServices(context: LogContext, maxStreams: number, signal: AbortSignal): void {
     if (this.#target.kind === 'task') return
     const currentIds = new Set(context.services.map((service) => service.id))
@@ -283,7 +283,7 @@ export class LogFollower {
     if (before <= maxStreams && this.#streams.size > maxStreams) this.#abortStreams()
   }
 
-  /** `#drainStoppedTasks` reads the remaining lines of a stopped container. */
+  /** Keeps one stream per running container. `#drainStoppedTasks` reads the last lines of stopped containers. */
   #syncContainers(tasks: readonly Task[], signal: AbortSignal): void {
     const alive = tasks.filter((task) => !hasEnded(task.phase)).map((task) => getLogSource(task, true))
     for (const { id, attempt } of this.#streams.values()) {
@@ -304,7 +304,7 @@ export class LogFollower {
         this.#emit(`${node.hostname} is unreachable, so its logs are missing`)
       } else if (node.state === 'ready' && since !== undefined) {
         this.#unreachableSince.delete(id)
-        this.#emit(`${node.hostname} is back. The missed lines follow`)
+        this.#emit(`${node.hostname} is back. The missed log lines are shown below`)
         for (const stream of this.#streams.values()) reopenStream(stream, since)
       }
     }
@@ -356,7 +356,7 @@ export class LogFollower {
     }
   }
 
-  /** A task also looks silent if its node lost the log subscription. Fetching its last line reveals that. */
+  /** Fetches the last line of each quiet task, to detect nodes that lost their log subscription. */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
     // Container logs do not use Swarm log subscriptions.
     if (this.#getNodeEngine !== null) return

@@ -11,7 +11,7 @@ import { getDefaultDriver, findLogDriverProblem, type LogDriverProblem } from '.
 import { readManagerTime } from '../state/read/managerTime.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 
-/** A node that does not connect in time is read through the manager. A node that is the log target gets longer. */
+/** Timeouts for connecting directly to a node. After a timeout, its logs are read through the manager. */
 const TARGET_NODE_TIMEOUT_MS = 8_000
 const NODE_TIMEOUT_MS = 2_000
 /** Larger batches would block the UI. */
@@ -39,7 +39,7 @@ export async function* readLogs(
     } else if ('tasks' in event) {
       yield { kind: 'tasks', tasks: [...event.tasks] }
     } else {
-      // A service's stream includes lines from other nodes.
+      // When viewing one node, drop the lines from other nodes.
       const node = query.target.kind === 'node' ? query.target.id : null
       const lines = node === null ? event : event.filter((line) => line.nodeId === node)
       for (let from = 0; from < lines.length; from += BATCH_LINES) {

@@ -22,7 +22,7 @@ export interface HistoryRequest {
 const MAX_SORTED_LINES = 200_000
 /** A dial-stdio connection has few channels, and other requests need some of them. */
 const MAX_CONCURRENT_READS = 6
-/** A node that sends nothing for this long counts as unreachable. Long tails get more time, because it scans the file first. */
+/** A node counts as unreachable after this long without data. Large tails get longer, to allow for the file scan. */
 const IDLE_TIMEOUT_MS = 10_000
 const LONG_IDLE_TIMEOUT_MS = 60_000
 const RECONNECT_TIMEOUT_MS = 15_000
@@ -125,7 +125,7 @@ async function readTail(
   let next = await batches.next()
   for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
   if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
-    // A node that was disconnected can be reachable directly long before the managers can read its logs again.
+    // Try the node directly. After an outage, that works much sooner than reading through a manager.
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {
@@ -135,7 +135,7 @@ async function readTail(
   }
   for (const note of failures) if (!notes.includes(note)) notes.push(note)
   const isFull = next.value >= requestedTail
-  // The first piece may be from the middle of a line
+  // Drop the first line, which may be incomplete.
   if (isFull && lines.length > 1) lines.shift()
   return { lines: lines.slice(-tail), hasOlder: isFull || lines.length > tail }
 }

@@ -12,7 +12,7 @@ export interface BufferedLine {
 
 /** How long a line waits for earlier lines from other nodes. */
 const REORDER_DELAY_MS = 250
-/** Each take scans the whole buffer and sends a message to the client, so takes are throttled. */
+/** Throttles `take`, because each call scans the whole buffer and sends a message to the client. */
 const MIN_TAKE_INTERVAL_MS = 50
 const MAX_LINES = 4_000
 const MAX_CHARS = 16_000_000
@@ -89,7 +89,7 @@ export class ReorderBuffer {
   }
 }
 
-/** A line is ready if it has waited long enough, or is older than a line that has. Ready lines are sorted. */
+/** Splits off the lines whose reorder delay has passed, plus any lines with earlier timestamps, and sorts them. */
 export function splitReady(
   lines: readonly BufferedLine[],
   before: number,

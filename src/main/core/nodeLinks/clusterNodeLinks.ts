@@ -303,7 +303,7 @@ export class ClusterNodeLinks {
     await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))))
   }
 
-  /** Tests before saving. Omitted secrets come from the same login in the previous route or the cluster's route. */
+  /** Tests and saves a custom route. Missing secrets are copied from a matching login in an existing route. */
   async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     const { endpoint, ...typed } = splitEndpoint(given)

@@ -7,7 +7,7 @@ export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'snapshot' | 'onChange'>,
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
-  /** Maps each connection ID to the `since` timestamp for which its nodes were last connected. */
+  /** The `since` timestamp last handled for each connection, so that nodes are connected once per reconnect. */
   const done = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {

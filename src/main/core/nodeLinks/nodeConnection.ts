@@ -186,7 +186,7 @@ export class NodeConnection {
     }
   }
 
-  /** Drains instead of closing, because one failed request should not interrupt other work. */
+  /** Closes the connection once it is idle, so that one failed request does not interrupt other work. */
   #drain(reached: ReachedNode): void {
     this.#connection.invalidate(reached)
     this.#draining.add(reached)

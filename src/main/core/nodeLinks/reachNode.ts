@@ -125,7 +125,7 @@ export async function reachNode(
   throw summarizeFailures(failures)
 }
 
-/** Prefers the last error from a host that responded, then the last specific network error, then any last error. */
+/** Picks the most useful error: from a host that responded, else a specific network error, else the last one. */
 function summarizeFailures(failures: readonly Failure[]): AppError {
   const mostInformative =
     failures.findLast(({ error }) => !noResponseFailures.has(error.code)) ??

@@ -112,7 +112,7 @@ function getManagerJumps({ endpoint, secrets, jumps, fallbackManager }: Connecti
   }
 }
 
-/** Combines the connection's login with its own port and port 22, and with each key file of its alias. */
+/** Lists the logins to try: each configured key file, on both the connection's port and port 22. */
 function getLoginVariants(endpoint: SshEndpoint, keyFiles: readonly string[]): readonly SshHop[] {
   const login = hopOf(endpoint)
   const keys = endpoint.auth.kind === 'auto' ? keyFiles : []

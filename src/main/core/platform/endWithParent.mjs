@@ -27,7 +27,7 @@ export function endWithParent() {
   parentWatch.unref()
 }
 
-/** For a process that is already shutting down: the SIGTERM from `endWithParent` would count as a second signal. */
+/** Call when shutdown starts. Otherwise, the parent's exit would send this process a second SIGTERM. */
 export function stopWatchingParent() {
   clearInterval(parentWatch)
 }

@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm'
 
 /** By default, V8 lets garbage grow to three times the live heap before it collects, and keeps that memory. */
 const NORMAL_GROWTH_PERCENT = 30
-/** Buffers count toward the heap's limit, so a stream needs headroom for those between two minor collections. */
+/** Buffers count toward the heap limit, so allow more growth while streaming. */
 const STREAMING_GROWTH_PERCENT = 300
 const COLLECTION_INTERVAL_BYTES = 4 * 2 ** 20
 
@@ -17,8 +17,8 @@ export function limitHeapGrowth(): void {
 }
 
 /**
- * Passes data through and frees its used buffers with minor collections. V8 would free them with dozens of full
- * collections for each gigabyte, which take more CPU time than the rest of a backup.
+ * Passes data through and regularly triggers a minor GC to free used buffers. Otherwise, V8 runs dozens of full
+ * collections per gigabyte, which use more CPU than the backup itself.
  */
 export async function* collectingBuffers(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0

@@ -37,7 +37,7 @@ function readShellVariables(options: LoginShellOptions): Promise<Record<string, 
     const shell = options.env['SHELL'] || '/bin/zsh'
     const id = randomUUID()
     const marker = `<${id}>`
-    // Every shell can run this command. awk assembles the marker, so a profile that echoes commands never prints it.
+    // Works in any shell. awk builds the marker at run time, so the marker never appears in an echoed command.
     const program = `BEGIN { m = "<" "${id}" ">"; for (name in ENVIRON) printf "%s%s=%s", m, name, ENVIRON[name]; print m m }`
     // .zshrc is read only by an interactive shell. csh and tcsh reject -l together with other flags.
     const flags = shell.endsWith('csh') ? ['-i', '-c'] : ['-i', '-l', '-c']

@@ -16,7 +16,7 @@ export function openInBrowser(address: string): void {
   writeFileSync(page, redirectPage(address), { mode: 0o600 })
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
   const { file, args, windowsVerbatimArguments } = planSpawn(opener(page), { env: process.env })
-  // Not `startProcess`: the browser outlives Swarmdeck, so it must not hold any of its pipes.
+  // Use `spawn` instead of `startProcess`, because the browser outlives Swarmdeck and must not share its pipes.
   spawn(file, args, { stdio: 'ignore', detached: true, windowsHide: true, windowsVerbatimArguments })
     .on('error', () => undefined)
     .unref()

@@ -17,7 +17,7 @@ export type Command = readonly [program: string, ...args: string[]] | { readonly
 
 const isWindows = ({ platform = process.platform }: ProcessOptions): boolean => platform === 'win32'
 
-/** Windows ignores the case of variable names, but a copy of `process.env` does not: it usually has `Path`. */
+/** Reads an environment variable, ignoring case on Windows, where PATH is usually spelled `Path`. */
 function readVariable(name: string, options: ProcessOptions): string | undefined {
   if (!isWindows(options)) return options.env[name]
   return Object.entries(options.env).find(([key]) => key.toUpperCase() === name)?.[1]
@@ -84,7 +84,7 @@ export function startProcess(command: Command, options: ProcessOptions): ChildPr
   const child = spawn(file, args, {
     cwd: options.cwd,
     env: { ...options.env },
-    // Starts a process group. On Windows, it would open a console window instead.
+    // Create a process group, except on Windows, where `detached` would open a console window.
     detached: !isWindows(options),
     windowsHide: true,
     windowsVerbatimArguments,
@@ -94,7 +94,7 @@ export function startProcess(command: Command, options: ProcessOptions): ChildPr
   return child
 }
 
-/** Stops a process from `startProcess` and the processes that it started. Windows has no signals and always forces it. */
+/** Stops a process from `startProcess` and its descendants. On Windows, they are always force-killed. */
 export function stopProcessTree(
   child: ChildProcess,
   options: ProcessOptions,
@@ -102,7 +102,7 @@ export function stopProcessTree(
 ): void {
   if (child.pid === undefined) return
   if (isWindows(options)) {
-    // Windows reuses process IDs quickly.
+    // Do not kill a process that has exited: Windows may already have reused its ID.
     if (child.exitCode !== null || child.signalCode !== null) return
     const killDirectly = (): void => void child.kill()
     startProcess([systemProgram('taskkill.exe', options), '/pid', String(child.pid), '/t', '/f'], options)
@@ -126,9 +126,9 @@ export interface RunOptions extends ProcessOptions {
 export interface ProcessResult {
   /** Null if a signal stopped the process. */
   readonly code: number | null
-  /** The start of the output. */
+  /** If too long, only the beginning is kept. */
   readonly stdout: string
-  /** The end of the error output. */
+  /** If too long, only the end is kept. */
   readonly stderr: string
   /** Whether the timeout or the abort signal stopped the process. */
   readonly stopped: boolean

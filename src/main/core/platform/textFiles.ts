@@ -1,4 +1,4 @@
-// Text files that Swarmdeck parses may have been saved on any system. Files for containers are never converted.
+// Normalizes the encoding and line endings of files that Swarmdeck parses. Not used for files sent to containers.
 import { readFile } from 'node:fs/promises'
 import { decodeUtf16 } from '../../../shared/text/utf16.ts'
 

@@ -26,7 +26,7 @@ export interface Proxy {
   readonly retries: RetryMode
 }
 
-/** Which requests Traefik retries on another task. `untaken`: failed connections. `unanswered`: also interrupted requests. */
+/** What Traefik retries: failed connections only (`untaken`), or interrupted requests too (`unanswered`). */
 export type RetryMode = 'untaken' | 'unanswered' | 'none'
 
 /** Traefik 3.7.0 added retries for interrupted requests, which broke WebSockets until 3.7.8. */
@@ -40,7 +40,7 @@ export function getRetryMode(image: string): RetryMode {
 
 /** The labels that an expression such as ``Label(`traefik.constraint-label`, `public`)`` requires. */
 function parseConstraints(expression: string): Record<string, string> {
-  // One side of an `||` is enough.
+  // Use the first alternative of an `||` expression, since only one has to match.
   const [first = ''] = expression.split('||')
   const matches = first.matchAll(/(!?\s*)\bLabel\(\s*[`"']([^`"']+)[`"']\s*,\s*[`"']([^`"']*)[`"']\s*\)/g)
   return Object.fromEntries(

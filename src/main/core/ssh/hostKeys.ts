@@ -31,7 +31,7 @@ export interface HostKeyRecord {
   verdict(key: HostKey): HostKeyVerdict
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
-  /** Whether other connections pin this host. A pinned key may not be the type that the server presents first. */
+  /** Whether another connection pins a key for this host, possibly of a different key type. */
   readonly isPinnedElsewhere: boolean
 }
 
@@ -76,7 +76,7 @@ export async function readHostKeyRecord(
   return buildHostKeyRecord(entries, target, otherPins, fallbackEntries)
 }
 
-/** `fallbackEntries` can confirm a key but never reject it. */
+/** A match in `fallbackEntries` makes a key trusted, but a mismatch there is ignored. */
 export function buildHostKeyRecord(
   entries: readonly KnownHost[],
   { host, port, gate = null }: HostKeyTarget,
@@ -88,7 +88,7 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (routed !== null && entry.matches(routed)),
   )
-  // Like ssh, let an entry without a port confirm a key on other ports, but never reject one.
+  // Like ssh, accept a matching entry without a port on any port, and ignore such an entry if it differs.
   const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
   return {
@@ -208,7 +208,7 @@ export async function trustHostKey(
   if (error) throw error
   const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
-  // If another server already uses this address, adding the plain name would make both keys valid for it.
+  // If another server uses this address, save only the jump-scoped name. Otherwise, both keys would be trusted.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]

@@ -38,7 +38,7 @@ export interface SystemSshFallback {
   readonly proofs: readonly string[]
   readonly settings: SshSettings
   readonly ask: PromptUser | null
-  /** True if a prompt can only be a second factor after a key. */
+  /** True if prompts are allowed, because they can only be the second factor after key authentication. */
   readonly asksNext: boolean
 }
 
@@ -165,7 +165,7 @@ interface KeyProblem {
 const pickKeyError = (problems: readonly KeyProblem[]): AppError | null =>
   (problems.find(({ error }) => error.code === 'ssh.passphraseNeeded') ?? problems[0])?.error ?? null
 
-/** Offers agent keys one at a time, because ssh2 does not report which of several was accepted as a first factor. */
+/** Offers agent keys one at a time, because ssh2 does not report which key the server accepted. */
 const toAgentCredentials = (
   username: string,
   { agent }: FoundAgent | NoAgent,

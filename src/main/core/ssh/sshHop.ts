@@ -18,7 +18,7 @@ import type { Login } from './sshAuth.ts'
 export interface HopLogin {
   readonly host: string
   readonly port: number
-  /** The host and port to look up in known_hosts. Differs from the above only with HostKeyAlias. */
+  /** The host and port to look up in known_hosts. Differs from `host` and `port` only with HostKeyAlias. */
   readonly knownAs: KnownAs
   readonly user: string
   readonly pinned: string | null
@@ -28,7 +28,7 @@ export interface HopLogin {
   readonly login: Login
 }
 
-/** A server that sends something has this long to identify itself as an SSH server. */
+/** How long to wait for a valid SSH banner from a server that has sent data. */
 const BANNER_TIMEOUT_MS = 6000
 
 /** Thrown internally if the pinned key may be of another type. The handshake is retried without this type. */
@@ -114,7 +114,7 @@ export function logIn(
         sock,
         username: hop.user,
         readyTimeout: 0, // The attempt has its own timeout, which pauses during prompts.
-        // The heartbeat detects outages. This only closes remaining terminals at about the time TCP would give up.
+        // A long keepalive, similar to TCP's timeout, that closes dead terminals. The heartbeat detects outages sooner.
         keepaliveInterval: 15_000,
         keepaliveCountMax: 60,
         strictVendor: false,

@@ -25,7 +25,7 @@ export interface RouteHop extends Address {
 }
 
 export interface KnownAs extends Address {
-  /** The known_hosts name of the jump host or proxy in front of it. Null for direct hosts and with HostKeyAlias. */
+  /** The known_hosts name of this host's jump host or proxy. Null for direct hosts and with HostKeyAlias. */
   readonly gate: string | null
 }
 

@@ -88,7 +88,7 @@ async function aliasOf(hop: HopTarget, deps: SshSettingsDeps): Promise<string | 
 
 /** Allows time for `Match exec` commands in the config. */
 const SSH_TIMEOUT_MS = 5000
-/** Servers behind the same jump host request its settings at almost the same time. */
+/** A short cache, because many connections look up the same jump host at once. */
 const CACHE_TTL_MS = 1000
 const optionsCache = new Map<string, Promise<SshOptions>>()
 
@@ -135,7 +135,7 @@ export function parseOptions(text: string): SshOptions {
   return options
 }
 
-/** Pure, except that it looks up the OS account. */
+/** Converts raw SSH options to settings. */
 export function settingsFrom(
   options: SshOptions,
   hop: HopTarget,

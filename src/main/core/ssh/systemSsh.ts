@@ -71,7 +71,7 @@ export interface SystemLogin {
   readonly proofs: readonly string[]
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
-  /** True if a prompt can only be a second factor after a key. Otherwise prompts are disabled. */
+  /** Enables prompts. Set only if a prompt must be the second factor after key authentication. */
   readonly asksNext: boolean
 }
 
@@ -189,7 +189,7 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   const { code, stderr } = await runProcess(['mkfifo', '-m', '600', pipe], deps)
   if (code !== 0) throw new Error(`mkfifo failed: ${stderr.trim()}`)
   return {
-    // DISPLAY is for OpenSSH before 8.4.
+    // OpenSSH before 8.4 uses SSH_ASKPASS only if DISPLAY is set.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
     // ssh prefixes the prompt with the login, for example `(me@target) Code: `.
     pattern: new RegExp(`${mark}<(?:\\([^)]*\\) )?([^]*?)>${mark}`),
@@ -211,7 +211,7 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // Keepalive replies feed our heartbeat. The high count makes ssh wait about as long as TCP would.
+    // The heartbeat relies on frequent keepalive replies. The high count stops ssh from disconnecting early.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,

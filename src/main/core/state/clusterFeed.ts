@@ -36,7 +36,7 @@ export interface FeedConnection {
   readonly state: LinkState
   onState(listener: (state: LinkState) => void): () => void
   engine(): Engine
-  /** Called when an engine that was a manager reports that it no longer is. */
+  /** Called when the connected engine reports that it is no longer a manager. */
   doubt?(error: AppError): void
 }
 
@@ -54,7 +54,7 @@ export interface FeedOptions {
   /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
-/** A round that lasts this long resets the backoff. Each shorter round doubles it. */
+/** The retry backoff resets if the feed runs this long without an error. Otherwise, it doubles. */
 const STABLE_ROUND_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
 
@@ -80,7 +80,7 @@ export class ClusterFeed {
   #engine: Engine | null = null
   /** Whether the current connection has synced. If not, the snapshot may be from an earlier connection. */
   #fresh = false
-  /** A caller is waiting for the tasks that a partial snapshot lacks. */
+  /** True if a caller needs all tasks, so a partial snapshot is not enough. */
   #needsAll = false
   /** Early state from the current connection, while the tasks of a large swarm are still loading. */
   #preview: ClusterState | null = null
@@ -152,7 +152,7 @@ export class ClusterFeed {
     return this.#waitForState(signal, () => (this.#fresh ? this.state : null))
   }
 
-  /** Requests the tasks that a partial snapshot lacks. */
+  /** Starts loading the remaining tasks if the snapshot is partial. */
   loadAllTasks(): void {
     if (this.#isFullySynced || this.#needsAll) return
     this.#needsAll = true
@@ -264,7 +264,7 @@ export class ClusterFeed {
     return () => this.#eventListeners.delete(listener)
   }
 
-  /** This and the following setters add findings from outside the Docker API. They survive a resync. */
+  /** These setters store findings that do not come from the Docker API. The findings are kept after a resync. */
   setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
     this.#goneAddress = gone
@@ -397,7 +397,7 @@ export class ClusterFeed {
     if (!mayIndicateRestart(problem)) return false
     this.#link.doubt?.(problem)
     this.#restartsSince ??= performance.now()
-    // Report sooner before the first sync: a stopping engine would not have accepted the new connection.
+    // Use a shorter grace period before the first sync: Docker just accepted a connection, so it is not stopping.
     const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
     if (performance.now() - this.#restartsSince >= graceMs) {
       this.#wasManager = false
@@ -422,7 +422,7 @@ export class ClusterFeed {
         this.state.info?.swarmId === swarmId ? this.#snapshot.exitsOf : this.#earlierExits(swarmId),
       preview: (snapshot) => {
         this.#preview = { ...snapshot.state, link: this.#link.state }
-        // The state from before a reconnect is more complete than the preview.
+        // Publish the preview only before the first sync. After a reconnect, the previous state is more complete.
         if (!this.state.synced) this.#publish({ ...snapshot, state: this.#preview }, true)
         else for (const listener of this.#listeners) listener()
       },

@@ -18,7 +18,7 @@ export interface ClusterState {
   readonly info: ClusterInfo | null
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly services: ReadonlyMap<string, Service>
-  /** Active tasks, plus the last failure of each slot in which no task has run or completed since. */
+  /** Active tasks, plus the latest failed task of each slot that has not recovered. */
   readonly tasks: ReadonlyMap<string, Task>
   readonly networks: ReadonlyMap<string, Network>
   /** Task counts per state, by service id. Includes the stopped tasks in Docker's history. */
@@ -32,7 +32,7 @@ export interface ClusterState {
   /** Set if the connection is up but the swarm cannot be read. */
   readonly problem: AppErrorData | null
   readonly link: LinkState
-  /** The manager in use advertises an address that it no longer has. */
+  /** Set if the connected manager advertises an IP address that it no longer has. */
   readonly goneAddress?: LostAddress | null
   /** Resource pressure found in the metrics. Empty or missing if metrics are not being collected. */
   readonly pressures?: readonly ResourcePressure[]

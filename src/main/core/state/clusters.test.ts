@@ -73,7 +73,7 @@ it('connects only a few clusters at a time', async () => {
   await app.close()
   openedAt = []
   await start()
-  // The fifth must not wait forever for the four that never respond.
+  // The fifth connection must start even though the first four never respond.
   await vi.waitFor(() => expect(openedAt.length).toBeGreaterThan(4), 15_000)
   const [first = 0, , , , fifth = 0] = openedAt
   expect(fifth - first).toBeGreaterThan(2_000)

@@ -42,9 +42,9 @@ export interface ManagerFinder {
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
 }
 
-/** After a permanent failure, such as a changed host key, using the connection retries at most this often. */
+/** The minimum delay between connection attempts after a permanent failure, such as a changed host key. */
 const RETRY_ON_USE_MS = 15_000
-/** Longer after a rejected password, because servers lock an account after a few failures in 15 minutes. */
+/** The delay after a rejected password. Servers often lock an account after a few failures in 15 minutes. */
 const PASSWORD_RETRY_MS = 15 * 60_000
 /** Timeout for reading a host's addresses. */
 const ADDRESS_TIMEOUT_MS = 8_000

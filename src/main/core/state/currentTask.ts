@@ -1,4 +1,4 @@
-// Swarm replaces tasks instead of restarting them, so work on a task continues in its replacement.
+// Finds the replacement of a task, because Swarm replaces tasks instead of restarting them.
 import type { Task } from '../../../shared/model/task.ts'
 
 /** The task itself, or its running replacement. */

@@ -1,4 +1,4 @@
-// Describes a swarm event as a clause that follows the actor's name, and picks its tone.
+// Builds the display text and severity of a swarm event, such as "removed from the swarm".
 import { assertNever } from '../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'

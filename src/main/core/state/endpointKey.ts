@@ -1,7 +1,7 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 
-/** Equal for endpoints with the same engine and user. A different jump host implies a different target host. */
+/** Returns a key for detecting duplicate endpoints. The engine, user and jump hosts must all match. */
 export function getEndpointKey(endpoint: Endpoint): string {
   switch (endpoint.kind) {
     case 'local':

@@ -1,5 +1,5 @@
 // Parses Docker's error for an expired node certificate. A node renews its certificate while it can reach a
-// manager. If it is offline for longer than the validity period (90 days by default), it no longer can.
+// manager. If it is offline for longer than the validity period (90 days by default), renewal fails.
 
 const EXPIRED_PATTERN = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 

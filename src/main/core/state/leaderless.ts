@@ -10,14 +10,14 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // The form that `swarmError` produces. Other codes mean that a different host did not respond.
+    // Also match a timeout wrapped by `toSwarmError`. Other error codes refer to a different host.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the managers report that they have no leader, or time out. */
 export const isLeaderless = (error: unknown): boolean =>
   isManagerTimeout(error) || (error instanceof AppError && error.code === 'swarm.noQuorum')
 
-/** One more attempt without a timeout follows these. */
+/** The timeout for each attempt. A final attempt then runs without a timeout. */
 const ATTEMPT_TIMEOUTS_MS = [2_500, 2_500, 3_000, 4_000]
 
 /**

@@ -29,7 +29,7 @@ export class OpenCluster {
   #savedNode: string | null = null
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
-  /** No other node is ready. */
+  /** True if the connected manager is the only ready node. */
   #alone = false
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
   /** The connection state for summaries, with retries hidden. */
@@ -88,7 +88,7 @@ export class OpenCluster {
     return this.link.state
   }
 
-  /** Stays true during the attempts to reconnect. */
+  /** Whether the connection is down because this computer is offline. Stays true while reconnecting. */
   get isOffline(): boolean {
     return isOffline(this.#displayedState ?? this.link.state)
   }

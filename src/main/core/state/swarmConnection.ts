@@ -1,4 +1,4 @@
-// The connection to a swarm. It uses the saved manager, and fails over to another while that one is down.
+// The connection to a swarm. Uses the manager at the saved address, and fails over while it is down.
 import { isDeepStrictEqual } from 'node:util'
 import type { AppError, AppErrorData } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState, UnusableManager } from '../../../shared/model/connection.ts'
@@ -48,7 +48,7 @@ export const failoverTiming = {
   checkIntervalMs: 2_000,
   /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
   stableMs: 15_000,
-  /** Each failure within `flapWindowMs` after a failback doubles `stableMs`, up to this limit. */
+  /** The upper limit for `stableMs`, which doubles if the manager fails again within `flapWindowMs`. */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
   /** After failback, requests on the old connection get this long to finish. */
@@ -70,7 +70,7 @@ export class SwarmConnection {
   #fallback: Fallback | null = null
   /** Ends the search for another manager. */
   #search: AbortController | null = null
-  /** Ends the checks of the saved manager while another one is in use. */
+  /** Stops the health checks of the saved manager that run during a failover. */
   #checks: AbortController | null = null
   /** Why the saved manager is not in use: a connection error or a swarm error. */
   #savedError: AppErrorData | null = null
@@ -79,7 +79,7 @@ export class SwarmConnection {
   #tried: readonly UnusableManager[] = []
   /** Whether the saved manager's connection was down at its last state change. */
   #wasDisconnected = false
-  /** The user chose the saved manager, regardless of its state. */
+  /** True if the user switched back to the saved manager manually, even if it is unhealthy. */
   #isSavedForced = false
   #stableMs: number = failoverTiming.stableMs
   #returnedAt = -Infinity
@@ -185,7 +185,7 @@ export class SwarmConnection {
         this.#onSavedLost(Date.parse(state.lastLiveAt), state.error)
         break
       case 'failed':
-        // Without a scheduled retry, the connection needs a key or password. A failover would hide that.
+        // Do not fail over if the connection needs a key or password, because the user must see that error.
         if (state.nextTryAt !== null)
           this.#onSavedLost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
         else this.#endSearch()
@@ -284,7 +284,7 @@ export class SwarmConnection {
     while (!signal.aborted) {
       const error = await this.#checkManager(this.#saved, signal)
       const other = this.#fallback
-      // If neither can read the swarm, show the saved manager's error, so that the user can fix it (by unlocking).
+      // If neither manager can read the swarm, fail back so that the user can fix the saved manager's error.
       const isNoBetter =
         error !== null && other !== null && (await this.#checkManager(other.link, signal)) !== null
       if (signal.aborted) return

@@ -13,7 +13,7 @@ interface Feed {
 
 /** Events arrive in bursts, such as during a stack deploy. */
 const DEBOUNCE_MS = 150
-/** Also polls without an event, which retries a failed read. */
+/** A fallback poll interval, which also retries failed reads. */
 const POLL_INTERVAL_MS = 30_000
 
 /** Throws only if the first read fails. Later reads are retried. @param engine waits for the connection */

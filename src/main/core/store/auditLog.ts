@@ -18,9 +18,9 @@ export interface AuditLog {
     limit: number
     before?: number | undefined
   }): AuditEntry[]
-  /** Failed or rolled-back entries after `since` that no later finished entry for the same target supersedes. */
+  /** Returns failures and rollbacks after `since`, unless a later action on the same target has finished. */
   failed(connectionId: string, since: string): AuditEntry[]
-  /** Marks entries that a killed process left `running` as `detached`. */
+  /** Marks entries as `detached` if their process was killed while they were `running`. */
   detachInterrupted(): void
 }
 

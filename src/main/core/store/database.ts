@@ -34,7 +34,7 @@ export function openDatabase(dataDir: string): DatabaseSync {
     database.exec('PRAGMA journal_mode = WAL')
     database.exec('PRAGMA synchronous = NORMAL')
     database.exec('PRAGMA foreign_keys = ON')
-    // A deleted secret would stay readable in the file's free pages.
+    // Overwrite deleted rows, so that secrets cannot be recovered from the file's free pages.
     database.exec('PRAGMA secure_delete = ON')
     migrate(database, version)
     return database
@@ -118,7 +118,7 @@ function prepareFolder(dataDir: string): void {
 
 function preparePrivateFile(path: string): void {
   try {
-    // SQLite gives its -wal and -shm files the mode of this one.
+    // Set the mode first, because SQLite copies it to the -wal and -shm files.
     closeSync(openSync(path, 'a', 0o600))
     chmodSync(path, 0o600)
   } catch (error) {

@@ -97,7 +97,7 @@ it('without a keyring, deletes unprotected passwords but keeps unlock keys', asy
   const store = await start(safeStorage('v10'))
   expect(savedPrefixes()).toEqual({ 'swarm:s1': 'v10', 'backup:b1': 'v10', 'setup:u1:node:swarm': 'v10' })
   expect([...store.secrets.unsaved].sort()).toEqual(['prod', 'setup:u1:m1'])
-  // They remain available for this session.
+  // The secrets remain available for this session.
   expect(store.secrets.get('prod')).toBe('secret of prod')
   expect(store.secrets.get('backup:b1')).toBe('secret of backup:b1')
   expect((await start(safeStorage('v10'))).secrets.get('prod')).toBeNull()

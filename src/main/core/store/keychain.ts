@@ -8,7 +8,7 @@ interface AsyncSafeStorage {
   encryptStringAsync(secret: string): Promise<Uint8Array>
   decryptStringAsync(sealed: Buffer): Promise<{ readonly result: string }>
 }
-/** Electron 41 has only these calls. Both kinds use the same key and format. */
+/** The synchronous API, which is all that Electron 41 offers. It uses the same key and format as the async API. */
 interface SyncSafeStorage {
   setUsePlainTextEncryption(allow: boolean): void
   isEncryptionAvailable(): boolean
@@ -47,7 +47,7 @@ function withAsyncCalls(safeStorage: SafeStorage): AsyncSafeStorage {
   if ('isAsyncEncryptionAvailable' in safeStorage) return safeStorage
   return {
     isAsyncEncryptionAvailable: async () => {
-      // The asynchronous calls also fall back to a public key on Linux. `openKeychain` detects that key and saves nothing with it.
+      // Allow the hardcoded fallback key on Linux, as the async API does. `openKeychain` never saves secrets with it.
       safeStorage.setUsePlainTextEncryption(true)
       return safeStorage.isEncryptionAvailable()
     },

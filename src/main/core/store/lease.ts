@@ -85,7 +85,7 @@ export function createLease(
 
   return {
     get held() {
-      // After a sleep, another process may take the lease before the next renewal runs.
+      // Check the expiry too: another process may have taken the lease while this computer was asleep.
       return held && Date.now() - renewedAt <= LEASE_TTL_MS
     },
     holder: () => withStoreErrors('read a lease', () => readCurrent()?.host ?? null),

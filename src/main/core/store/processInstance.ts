@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 
 export const createInstanceId = (): string => `${process.pid} ${randomUUID()}`
 
-/** No operation takes this long. For older rows, assume that the PID has been reused. */
+/** Rows older than this count as abandoned even if their PID exists, because it has probably been reused. */
 const MAX_AGE_MS = 24 * 60 * 60_000
 
 /**

@@ -22,7 +22,7 @@ export const owners = {
   node: (connectionId: string, nodeId: string): string => `node:${connectionId}:${nodeId}`,
   /** The credentials of a server in a setup, or the shared credentials if `machineId` is null. */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
-  /** The unlock key of the swarm that a setup creates. Server IDs never start with `node:`. */
+  /** The unlock key of a swarm created during setup. The `node:` prefix avoids a clash with server IDs. */
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
   /** A registry password or token. */
   registry: (server: string): string => `registry:${server}`,
@@ -97,7 +97,7 @@ export class Secrets {
     )
   }
 
-  /** Switches to a keychain that responded late. Loads its secrets, then saves those entered in the meantime. */
+  /** Switches to a keychain that became available after startup. Loads its secrets and saves newly entered ones. */
   async adopt(secretStore: SecretStore): Promise<void> {
     const typed = [...this.#cache].flatMap(([owner, hops]) =>
       [...hops].map(([hop, { secret }]) => ({ owner, hop, secret })),
@@ -153,7 +153,7 @@ export class Secrets {
     this.#remember(owner, hop, { secret, saved: false })
     if (!this.#secretStore.persistent) return
     const sealed = await this.#tryEncrypt(owner, secret)
-    // Otherwise, the outdated secret would be loaded at the next start.
+    // If encryption failed, delete the old row so that an outdated secret is not loaded at the next start.
     if (sealed === null) return this.#deleteRow(owner, hop)
     this.#writeRow(owner, hop, sealed)
     this.#remember(owner, hop, { secret, saved: true })
@@ -165,7 +165,7 @@ export class Secrets {
       if (secret !== null) await this.save(owner, hop, secret)
   }
 
-  /** Does nothing if `to` has secrets. Copies the encrypted rows, including those that only the other host can decrypt. */
+  /** Copies an owner's encrypted secrets, for both the desktop app and the browser host, unless `to` has secrets. */
   copy(from: string, to: string): void {
     withStoreErrors('copy the secrets', () => {
       const exists = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
@@ -248,7 +248,7 @@ export class Secrets {
     )
   }
 
-  /** Deletes only this host's copy. */
+  /** Deletes only the row for the current key source (keychain or key file). */
   #deleteRow(owner: string, hop: number): void {
     withStoreErrors('remove the secret', () =>
       this.#database

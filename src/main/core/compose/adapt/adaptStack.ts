@@ -120,7 +120,7 @@ function adaptFiles(stack: AdaptContext): void {
     for (const definition of remaining) rule(definition)
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
-  // Skip the optional suggestions if the files are already Swarm-compatible: their author knows the defaults.
+  // Skip the optional suggestions if the files were already written for Swarm.
   if (!stack.isChanged) return
   pinToData(remaining)
   for (const definition of remaining) proposeRestartPolicy(definition)
@@ -194,7 +194,7 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // The profile may have been reported for another service, so this one may not be marked as changed yet.
+    // Mark this service explicitly, because the profile's proposal may belong to another service.
     markChanged()
   }
   return removed

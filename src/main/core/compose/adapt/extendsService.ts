@@ -91,7 +91,7 @@ function resolveService(
   return node
 }
 
-/** `path` can be any of the stack's files, even one that is not merged. */
+/** Copies a service definition from any of the stack's files, including files that are not merged. */
 function copyService(stack: AdaptContext, path: string, service: string): YAMLMap | null {
   const file = stack.yaml(path)
   if (file === null) return null

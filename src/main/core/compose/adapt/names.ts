@@ -1,4 +1,4 @@
-// Generates names for the objects that adapting adds to a file.
+// Generates names for the volumes and configs that are added when a file is adapted to Swarm.
 import type { YAMLMap } from 'yaml'
 import { hasKey, mapIn } from './yamlNodes.ts'
 

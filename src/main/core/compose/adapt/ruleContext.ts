@@ -180,7 +180,7 @@ export function createRuleContext(
   }
 }
 
-/** Generated nodes have no source position, so this returns the position of the first node that has one. */
+/** Returns the first source position among `nodes`. Generated YAML nodes have none. */
 function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
   for (const node of nodes) {
     const place = file.place(node)
@@ -189,7 +189,7 @@ function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['pl
   return null
 }
 
-/** The same key can appear in several files. */
+/** Makes an adaptation ID unique, because the same key can appear in several files. */
 function uniqueId({ ids }: AdaptContext, id: string, file: YamlFile): string {
   const isTaken = (each: string): boolean => ids.has(each)
   if (!isTaken(id)) return id

@@ -34,7 +34,7 @@ export const passwordHint = (profile: ShareProfile): string =>
     ? ''
     : `The saved password for ${profile.name} is not written to the file. Set it in the variable ${passwordVariable(profile.name)}, and double any commas in it.`
 
-/** @param text the address, unless the option is a saved share. An invalid address is reported as a problem. */
+/** @param text the share's address; unused for a saved share. An invalid address is reported as a problem. */
 export function shareVolume(context: RuleContext, option: string | null, text: string): YAMLMap {
   const saved = findSavedShare(context, option)
   if (saved !== null) {

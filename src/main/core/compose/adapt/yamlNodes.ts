@@ -1,7 +1,7 @@
 // Helpers for reading, changing and creating YAML nodes.
 import { isMap, isScalar, isSeq, Pair, Scalar, YAMLMap, YAMLSeq, type Node } from 'yaml'
 
-/** Every scalar is its source text or null. */
+/** YAML as plain data. Scalars are kept as strings or null. */
 export type PlainValue = string | null | readonly PlainValue[] | { readonly [key: string]: PlainValue }
 
 export const keyOf = (key: unknown): string =>

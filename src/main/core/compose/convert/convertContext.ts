@@ -34,7 +34,7 @@ export const engineName = (
   declared: { readonly name?: string; readonly external?: boolean },
 ): string => nonEmpty(declared.name) ?? (declared.external === true ? key : scopedName(stack, key))
 
-/** The namespace label overrides a label of the same name in the file. */
+/** Adds the stack namespace label, replacing any value that the file sets for it. */
 export const withStackLabel = (
   labels: Readonly<Record<string, string>> | undefined,
   stack: string,

@@ -2,7 +2,7 @@
 import type { ComposeResources, ComposeService, ComposeUpdateConfig } from '../composeFile.ts'
 import { type ConvertContext, ifDefined, type Json, type Path, unlessEmpty } from './convertContext.ts'
 
-/** Spec.Mode. */
+/** Builds Spec.Mode. */
 export function modeOf(context: ConvertContext, service: ComposeService): Json {
   const { mode = '', replicas } = service.deploy ?? {}
   const path = ['services', service.name, 'deploy']
@@ -64,7 +64,7 @@ export function asFloat32(value: number): number {
   return Number(rounded.toPrecision(9))
 }
 
-/** TaskTemplate.Resources. */
+/** Builds TaskTemplate.Resources. */
 export function resourcesOf(context: ConvertContext, service: ComposeService): Json {
   const { limits, reservations } = service.deploy?.resources ?? {}
   const path = ['services', service.name, 'deploy', 'resources']
@@ -162,10 +162,10 @@ function restartOf(context: ConvertContext, service: ComposeService): Json | und
   }
 }
 
-/** The CLI wraps -1 to a uint64, and Docker rejects negative counts. Uses the nearest double that fits. */
+/** Wraps a negative count around to a uint64, as the CLI does, because Docker rejects negative values. */
 const toUint64 = (count: number): number => (count < 0 ? Math.min(2 ** 64 + count, 2 ** 64 - 2048) : count)
 
-/** TaskTemplate.Placement. */
+/** Builds TaskTemplate.Placement. */
 export function placementOf(service: ComposeService): Json {
   const { constraints, preferences, max_replicas_per_node: maxReplicas } = service.deploy?.placement ?? {}
   return {

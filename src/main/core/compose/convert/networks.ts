@@ -22,7 +22,7 @@ const networksOf = (service: ComposeService): readonly string[] => {
   return named.length === 0 ? ['default'] : named
 }
 
-/** A network that is declared but unused is neither created nor required to exist. */
+/** Returns the networks that services use. Networks that are declared but unused are ignored. */
 export function usedNetworks(context: ConvertContext): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
   readonly external: readonly string[]

@@ -76,7 +76,7 @@ function containerSpec(context: ConvertContext, service: ComposeService): Json {
   }
 }
 
-/** All images in the file are validated before any request is sent. */
+/** Validates the image reference, so that errors are reported before any request is sent. */
 function imageOf(context: ConvertContext, service: ComposeService): string {
   const problem = imageProblem(service.image)
   if (problem === null) return toFamiliarImage(service.image)

@@ -88,7 +88,7 @@ export const objectRequest = (live: LiveObject | null, desired: Json): SpecReque
     : { kind: 'update', id: live.ID, version: live.Version.Index, body: desired }
 
 export interface ObjectChange {
-  /** Whether any label differs. Updates are meant only for labels. */
+  /** Whether any label differs. Docker officially supports only label updates. */
   readonly labels: boolean
   /** Whether the data differs, which Docker rejects. Null for secrets, because they cannot be read. */
   readonly data: boolean | null
@@ -96,7 +96,7 @@ export interface ObjectChange {
   readonly driver: boolean
 }
 
-/** What `objectRequest` would change. */
+/** Compares a deployed secret or config with its desired spec. */
 export function objectChange(kind: 'secret' | 'config', live: LiveObject, desired: Json): ObjectChange {
   return {
     labels: !sameValue(live.Spec['Labels'] ?? {}, desired['Labels'] ?? {}),

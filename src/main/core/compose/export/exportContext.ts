@@ -21,7 +21,7 @@ export interface ExportContext {
   readonly configs: Tree
   /** Additional files to export, by path. */
   readonly files: Map<string, Uint8Array>
-  /** Requires at least version 3.`version` of the file format. */
+  /** Raises the minimum file format version. For example, pass 9 for 3.9. */
   requireVersion(version: number): void
   /** For example `3.8`. */
   version(): string

@@ -69,7 +69,7 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   const labels = omitEmpty(omitKeys(Labels, namespaceLabel))
   const driverOpts = omitEmpty(withoutPassword(context, mount.Source, DriverConfig?.Options ?? {}))
   const owned = stack !== null && Labels[namespaceLabel] === stack
-  // A mount with its own options creates the volume on each node, so it is not external, regardless of owner.
+  // A volume with a driver, options or labels is created on demand, so it is never exported as external.
   const external = !owned && driver === undefined && driverOpts === undefined && labels === undefined
   const identity = JSON.stringify([mount.Source, external, driver, labels, driverOpts])
   const key = context.keys.volumes.keyFor(mount.Source, identity)

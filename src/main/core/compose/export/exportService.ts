@@ -65,7 +65,7 @@ export function exportService(context: ExportContext, service: LiveService, key:
   }
 }
 
-/** Prefers the image from the last deployed file if it is still current. Omits the digest of a resolved tag. */
+/** Returns the image as written in the last deployed file, unless it has changed. Omits auto-resolved digests. */
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [running = ''] = container.Image.split('@')
   const declared = service.Spec.Labels[imageLabel] ?? ''

@@ -76,7 +76,7 @@ export async function readLiveStack(
     stack,
     services,
     networks: [...networks, ...(await readUnlistedNetworks(engine, unlistedIds, read, signal))],
-    // For a single service, include only the secrets and configs that it uses.
+    // When exporting a single service, include only the secrets and configs that it uses.
     secrets: isWholeStack ? secrets : secrets.filter(({ ID }) => usedObjectIds(services).has(ID)),
     configs: isWholeStack ? configs : configs.filter(({ ID }) => usedObjectIds(services).has(ID)),
     pools,

@@ -4,7 +4,7 @@ import { decodeUtf16 } from '../../../../shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
 import { SourceText } from './tree.ts'
 
-/** Real stack files are smaller than this, and parsing a larger file would block the process. */
+/** Parsing a larger file would block the process. Real stack files are much smaller. */
 const MAX_FILE_CHARS = 1_000_000
 
 export const bytesOf = (file: StackFile): Uint8Array =>

@@ -22,7 +22,7 @@ type OnStrayDollar = (unknown: string | null) => void
 
 const assignmentPattern =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
-/** These do not match if another quote follows the closing quote. */
+/** Patterns for quoted values. A value with another quote after its closing quote does not match. */
 const quotedPatterns = {
   '"': /"([^"\\]*(?:\\[^][^"\\]*)*)"(?![^#\n]*["'])/y,
   "'": /'([^'\\]*(?:\\[^][^'\\]*)*)'(?![^#\n]*["'])/y,
@@ -93,7 +93,7 @@ function expand(text: string, lookup: EscapedLookup, onStrayDollar: OnStrayDolla
     at = pattern.lastIndex
     const end = braced === undefined ? at : findClosingBrace(text, at)
     if (end === null) {
-      // Compose rejects an unclosed brace. It is probably meant literally, so keep it.
+      // Keep an unclosed brace as literal text, although Compose would reject it.
       out += plain(found.index, at)
       continue
     }

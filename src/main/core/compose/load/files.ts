@@ -5,7 +5,7 @@ import { cleanPath, folderOf, resolveInFolder } from './paths.ts'
 export class Files {
   /** The folder of the first Compose file, which is the base for relative paths. */
   readonly folder: string
-  /** The project's absolute path on the computer that it came from, if known. */
+  /** The absolute path that the project was imported from, if known. */
   readonly root: string | null
   readonly #byPath: ReadonlyMap<string, StackFile>
   /** Paths of secret files whose content was not provided, because the deployed secret is kept. */
@@ -62,7 +62,7 @@ export class Files {
     return this.#read
   }
 
-  /** The path on the computer where the CLI would run. */
+  /** Returns the absolute path that the Docker CLI would resolve `path` to. */
   absolute(path: string): string {
     return this.root === null
       ? resolveInFolder(this.folder, path)

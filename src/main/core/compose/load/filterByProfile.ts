@@ -15,7 +15,7 @@ export function filterByProfile(
   variables: Variables,
   problems: Problems,
 ): readonly MapTree[] {
-  // A service's profiles add up across merged files.
+  // Combine each service's profiles from all files.
   const profilesByService = new Map<string, string[]>()
   for (const tree of trees) {
     for (const { key, value } of entriesOf(at(interpolate(tree, variables, new Problems()), 'services')))
@@ -29,7 +29,7 @@ export function filterByProfile(
     return profiles.length === 0 || chosen.includes('*') || profiles.some((each) => chosen.includes(each))
   }
   const services = trees.flatMap((tree) => entriesOf(at(tree, 'services')))
-  // With `prune`, deploying no services would empty the stack.
+  // Fail if no service is enabled, because deploying with `prune` would remove the whole stack.
   if (services[0] !== undefined && !services.some(isEnabled)) {
     problems.error(
       'profiles',

@@ -1,4 +1,4 @@
-// The first stage of loading: parses and interpolates Compose files of any version. Adapting uses it too.
+// The first stage of loading: parses and interpolates Compose files of any version. Also used by `adaptStack`.
 // `rawTrees` are as written, and `trees` are interpolated.
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
@@ -48,7 +48,7 @@ export function loadFiles(source: StackSource): LoadedFiles {
   return { rawTrees, trees, files, variables, problems }
 }
 
-/** Compose users expect `.env` to be used for interpolation. */
+/** Warns if variables in `.env` are ignored, because Compose users expect them to be substituted. */
 function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, problems: Problems): void {
   const ignored = dotEnvOf({ ...source, readsDotEnv: true })
   for (const { name, from, places } of variables.list) {

@@ -14,7 +14,7 @@ export function formatKeyPath(path: Path): string {
   return text
 }
 
-/** This many problems almost always have a single cause, so the rest are dropped. */
+/** Further problems are dropped, because a list this long almost always has a single cause. */
 const MAX_PROBLEMS = 500
 
 export class Problems {

@@ -6,7 +6,7 @@ import { TreeReader } from './treeReader.ts'
 import { type YamlDocument, parseYamlDocument } from './yamlDocument.ts'
 import { describeYamlError } from './yamlErrors.ts'
 
-/** Deeper nesting would only exhaust memory. */
+/** Prevents deeply nested input from exhausting memory. */
 const MAX_NESTING_DEPTH = 200
 
 /**
@@ -198,7 +198,7 @@ function findExcessiveNesting(text: string): number {
   return -1
 }
 
-// Detects leftovers from pasting from a web page or chat, for which the parser gives misleading errors.
+// Detects copy-and-paste artifacts, such as Markdown fences, which cause misleading parser errors.
 
 interface PasteArtifact {
   readonly at: number

@@ -37,7 +37,7 @@ const typesOfTag: Readonly<Record<string, readonly Leaf['type'][]>> = {
 
 export const isStringTag = (tag: string): boolean => !Object.hasOwn(typesOfTag, tag)
 
-/** False for `!!int many`, for example. */
+/** Whether the value is valid for its YAML tag. For example, `!!int abc` is not. */
 export const matchesTag = ({ type }: Leaf, tag: string): boolean => typesOfTag[tag]?.includes(type) !== false
 
 function resolveTagged(text: string, tag: string | null): ResolvedScalar {

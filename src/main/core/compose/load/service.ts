@@ -167,7 +167,7 @@ const mergeShallow = mergeIfBoth(<T extends object>(base: T, override: T): T => 
 function mergeEnvironment(base: NullableMapping, override: NullableMapping): NullableMapping {
   const result: Record<string, string | null> = { ...base }
   for (const [key, value] of Object.entries(override)) {
-    // Anything overrides an empty value, but an empty value never overrides a non-empty one.
+    // The later value wins, unless it is empty and the earlier value is not.
     if ((result[key] ?? '') === '' || (value ?? '') !== '') setOwn(result, key, value)
   }
   return result

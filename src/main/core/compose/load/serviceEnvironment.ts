@@ -67,7 +67,7 @@ function findBareNames(
   ]
 }
 
-/** A shell would strip the quotes, but Docker passes them to the application. */
+/** Warns about quoted values: unlike a shell, Docker keeps the quotes as part of the value. */
 function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLocation, line: string): void {
   const name = /^([^=]+)=(["']).*\2$/s.exec(line)?.[1]
   if (name === undefined) return
@@ -81,8 +81,8 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 }
 
 /**
- * A bare name takes its value from the stack's variables. As in the CLI, so does an empty string, but only from
- * an explicitly set variable and not from `.env`.
+ * A name without a value gets its value from the stack's variables. As in the CLI, an empty value is filled in
+ * too, but never from `.env`.
  */
 function mergeVariables(
   result: Record<string, string | null>,

@@ -84,7 +84,7 @@ interface Expansion {
   readonly foreign: boolean
 }
 
-/** Matched in this order, regardless of position. Like the CLI, this reads `${A?x:-y}` as a default for `A?x`. */
+/** In order of precedence. As in the CLI, `:-` wins in `${A?x:-y}`, although `?` comes first. */
 const operators = [':-', '-', ':?', '?', ':+', '+'] as const
 
 function expand(expression: string, lookup: Lookup): Expansion {

@@ -12,7 +12,7 @@ import {
   type Tree,
 } from './tree.ts'
 
-/** Guards against alias bombs. A node counts once for every use. */
+/** Limits the number of YAML nodes after alias expansion, to prevent a billion laughs attack. */
 const MAX_EXPANDED_NODES = 200_000
 
 /** Use one reader per document, because it tracks the anchors seen so far. */

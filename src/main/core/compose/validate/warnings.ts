@@ -6,7 +6,7 @@ import { at, entriesOf, type MapTree } from '../load/tree.ts'
 /** These characters look like spaces but do not separate the arguments of a command. */
 const noBreakSpace = /[\u00A0\u2007\u202F]/
 
-/** They are often pasted from web pages. Only commands are checked, since they may be intentional elsewhere. */
+/** Warns about no-break spaces in commands, often pasted from web pages. They may be intentional elsewhere. */
 export function warnAboutNoBreakSpaces(tree: MapTree, problems: Problems): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const path of [['command'], ['entrypoint'], ['healthcheck', 'test']]) {

@@ -19,7 +19,7 @@ import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
-/** A poll's services count as current for this many times the duration of that poll. */
+/** Poll results stay fresh for the poll's duration multiplied by this factor. */
 const MAX_AGE_FACTOR = 10
 
 /** What the next poll must read, even if it is not due. */
@@ -61,7 +61,7 @@ export class ClusterPoller {
 
   /**
    * Whether polling the services again is unnecessary. True if the last poll started after `moment`, or if it
-   * is recent relative to its cost and no poll has been requested since.
+   * is still fresh (see `MAX_AGE_FACTOR`) and no poll has been requested since.
    * @param moment from `performance.now()`
    */
   isCurrent(moment: number): boolean {
@@ -130,7 +130,7 @@ export class ClusterPoller {
     return nodes
   }
 
-  /** Docker keeps counting tasks on a down node, and a partial snapshot does not know which services ran there. */
+  /** Schedules a task poll for services on nodes that just went down, because Docker's counts include those tasks. */
   async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
     for (const id of await findServicesOnNodes(this.#engine, lost, signal))
@@ -151,7 +151,7 @@ export class ClusterPoller {
     return next
   }
 
-  /** When a node changes state, its tasks may move and pending tasks may be scheduled. */
+  /** Schedules a task poll for services that a node's state change may affect. */
   touchNodes(snapshot: FeedSnapshot, nodes: ReadonlySet<string>, now: number): void {
     for (const task of snapshot.state.tasks.values()) {
       if (task.nodeId !== null && nodes.has(task.nodeId)) this.#scheduler.touch(task.serviceId, now)

@@ -91,7 +91,7 @@ export function withTasks(
   return { snapshot: withServices(known, affected, null, now), changed }
 }
 
-/** Docker reports only when a task entered its current state, so carry the start time over. */
+/** Copies start times from the previous poll, because Docker reports only a task's last state change. */
 function withStartTimes(tasks: readonly Task[], before: readonly Task[] = []): readonly Task[] {
   const ran = new Map(before.flatMap(({ id, startedAt }) => (startedAt === null ? [] : [[id, startedAt]])))
   if (ran.size === 0) return tasks
@@ -139,7 +139,7 @@ function omitServiceTasks(
   return left
 }
 
-/** Docker's counts apply until the service's tasks are loaded. */
+/** Computes the service's health. Uses Docker's replica counts until the tasks are loaded. */
 function withHealth(snapshot: FeedSnapshot, service: Service, now: number): Service {
   const tasks = snapshot.tasksOf.get(service.id)
   if (tasks === undefined) return service

@@ -17,17 +17,17 @@ const UNWATCHED_POLL_MS = 8_000
 /** Each poll fetches all services, even unchanged ones, so the interval grows with their number. */
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
-/** The backoff protects a manager from large reads, so its limit grows with the number of objects. */
+/** The maximum backoff grows with the number of objects, because large polls put more load on the manager. */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
-/** An event stream that stays open this long resets the backoff. Each shorter one doubles it. */
+/** The retry backoff resets if the event stream stays open this long. Otherwise, it doubles. */
 const STABLE_STREAM_MS = 10_000
 const BASE_BACKOFF_MS = 150
 const MAX_BACKOFF_MS = 15_000
 
 export interface FollowClusterDeps {
   readonly scheduler: TaskPollScheduler
-  /** A beat starts the next poll immediately. */
+  /** Waking this timer starts the next poll immediately. */
   readonly pulse: WakeableTimer
   current(): FeedSnapshot
   /** Whether the cluster has a watcher or had a recent request. */
@@ -98,7 +98,7 @@ async function pollLoop(poller: ClusterPoller, deps: FollowClusterDeps, signal: 
   }
 }
 
-/** An event ends `waitMs` early, but not the `pauseMs` that follows. */
+/** Returns two delays before the next poll: `waitMs`, which an event can interrupt, and a fixed `pauseMs`. */
 export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
   const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
   return {
@@ -136,7 +136,7 @@ async function listen(
         handleEvent(event, sink, deps)
       }
     } catch (error) {
-      // If the stream cannot be opened at all, Docker has a problem, so fail the whole round.
+      // If the stream cannot be opened at all, Docker has a problem, so restart the feed.
       if (signal.aborted || opened === null) throw error
     }
     const openMs = performance.now() - (opened ?? 0)

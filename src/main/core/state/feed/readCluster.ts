@@ -38,11 +38,11 @@ export interface SyncDeps {
 
 /** A preview is published if the tasks take longer than this. */
 const PREVIEW_DELAY_MS = 500
-/** Small swarms request tasks up front to save a round trip. In larger ones, that would delay the services. */
+/** Up to this many nodes, tasks are requested early to save a round trip. Larger swarms load services first. */
 const EAGER_TASKS_MAX_NODES = 50
 /** Loading this many tasks is always slow. */
 const LARGE_SWARM_TASKS = 20_000
-/** If a larger share of the services needs its tasks loaded, a partial snapshot saves too little. */
+/** If more than this fraction of services is unstable, load all tasks instead of a partial snapshot. */
 const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
 const SERVICES_PER_CHUNK = 500
@@ -96,7 +96,7 @@ export async function readCluster(
   return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks }
 }
 
-/** Loads the tasks of services for which Docker's counts are not enough. Null if there are too many. */
+/** Loads tasks only for services whose replica counts may be misleading. Null if there are too many services. */
 async function readSuspectTasks(
   engine: Engine,
   { state: { services, nodes }, exitsOf }: FeedSnapshot,
@@ -127,7 +127,7 @@ function* withAllTasks(
   return { ...snapshot, state: { ...snapshot.state, synced: true } }
 }
 
-/** Each chunk contributes only its own services. */
+/** Merges snapshots that each cover a subset of the services. */
 function mergeChunks(base: FeedSnapshot, chunks: readonly FeedSnapshot[]): FeedSnapshot {
   const services = new Map(base.state.services)
   const taskStates = new Map(base.state.taskStates)

@@ -10,7 +10,7 @@ import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 const FAST_POLL_PERIOD_MS = 5_000
 /** The longest poll interval for an unstable service whose tasks are not changing. */
 const MAX_UNSTABLE_INTERVAL_MS = 4_000
-/** Excludes the one stable service. Keeps an unhealthy cluster from being read all at once. */
+/** Limits the size of a poll in an unhealthy cluster. Leaves room for one stable service. */
 const MAX_SERVICES_PER_POLL = MAX_BATCHED_SERVICES - 1
 
 interface Entry {
@@ -18,7 +18,7 @@ interface Entry {
   /** Consecutive polls without a change. */
   unchangedPolls: number
   fastPollUntil: number
-  /** Changed and not polled since. With many changes, this can outlast the fast-polling period. */
+  /** True if the service has changed since its last poll. Stays set until it is polled. */
   isDirty: boolean
 }
 

@@ -7,7 +7,7 @@ import { clusterHealth } from './health.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import { clusterStatistics } from '../statistics.ts'
 
-/** Further findings are only counted, to keep the summary on one line. */
+/** Any further findings are shown as a count, to keep the summary on one line. */
 const MAX_SHOWN_FINDINGS = 2
 
 /** The fields that come from the cluster state. The alert store and the metrics supply the rest. */

@@ -61,7 +61,7 @@ function countJob(service: Service, tasks: readonly Task[], now: number): Servic
   return { ...service, running, overdue: countOverdueJobTasks({ ...service, running }, tasks, now) }
 }
 
-/** Each slot keeps its data in its own volume, on the node that it ran on. */
+/** Finds tasks that moved away from the node that holds their local volume. */
 function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): WithoutData[] {
   if (mode.kind !== 'replicated' || data.localVolumes.length === 0) return []
   const lost = tasks.filter(mayStillRun)
@@ -77,7 +77,7 @@ function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): 
     })
 }
 
-/** A global service gets tasks only on eligible nodes. With no eligible node, it looks as if it were stopped. */
+/** Detects a global service with no eligible node, which would otherwise appear to be stopped. */
 function checkNoEligibleNode(
   { mode, health, constraints }: Service,
   nodes: ReadonlyMap<string, SwarmNode>,
@@ -120,7 +120,7 @@ function countReplicas(service: Service, tasks: readonly Task[], context: Evalua
 const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
   [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
 
-/** False for a slot on a down node, because Docker refills it. */
+/** Whether a scale-down removed this slot. False if its node is down, because Docker then replaces the task. */
 const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
 /** Whether a global service should run on the node of these tasks. */
@@ -161,7 +161,7 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   return waited > START_GRACE_MS + service.healthCheckMs
 }
 
-/** It is normal for a job to have nothing running between two tasks or during an image pull. */
+/** Counts job tasks that are late to start. Gaps between tasks and image pulls are expected. */
 function countOverdueJobTasks(
   { desired, running, updatedAt }: Service,
   tasks: readonly Task[],

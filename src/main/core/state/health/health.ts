@@ -137,7 +137,7 @@ function checkPressures(state: ClusterState): Finding[] {
   })
 }
 
-/** Informational, because nothing is broken yet. */
+/** Reports services with local data and no backup. The finding is informational. */
 function checkBackups({ backups, services }: ClusterState): Finding[] {
   const names = [...(backups ?? [])].flatMap(([id, at]) =>
     at === null ? (services.get(id)?.name ?? []) : [],
@@ -164,7 +164,7 @@ function checkBackups({ backups, services }: ClusterState): Finding[] {
 const DAY_MS = 86_400_000
 const CERTIFICATE_WARNING_DAYS = 14
 
-/** The certificates of a TLS connection are not renewed automatically. */
+/** Warns before a TLS connection's certificate expires, because it is not renewed automatically. */
 function checkCertificate({ link, asOf }: ClusterState): Finding[] {
   if (link.state !== 'connected' || link.certificateUntil === undefined || asOf === null) return []
   const days = Math.floor((Date.parse(link.certificateUntil) - Date.parse(asOf)) / DAY_MS)
@@ -241,7 +241,7 @@ function checkRoutingMesh(state: ClusterState): Finding[] {
   ]
 }
 
-/** One finding per network. Clients that use other names are unaffected, so the cluster stays healthy. */
+/** Reports ambiguous service names, once per network. Does not affect the cluster's overall health. */
 const checkNameConflicts = memoize(
   (services: ClusterState['services'], networks: ClusterState['networks']) => {
     const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
@@ -298,7 +298,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
       }),
     )
   } else if (isReplaced || (node.state === 'down' && probe?.hasLeft === true)) {
-    const counts = node.manager === null ? '' : ' Until then it counts as a manager that is down.'
+    const counts = node.manager === null ? '' : ' Until then, the old entry counts as a manager that is down.'
     found.push(
       finding({
         severity: isReplaced ? 'ongoing' : 'degraded',
@@ -348,7 +348,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
         severity: 'ongoing',
         kind: isDrain ? 'nodeDraining' : 'nodePaused',
         text: isDrain ? `${name} is drained` : `${name} is paused`,
-        remedy: 'It takes no new tasks until it is active again.',
+        remedy: 'The node takes no new tasks until you activate it.',
         action: {
           label: `Activate ${name}`,
           action: {
@@ -386,7 +386,7 @@ function checkDataLocation(
   ]
 }
 
-/** A volume that is mounted above the image's own data volume stays empty. */
+/** Reports a database volume that stays empty because it is mounted on a parent of the image's data path. */
 function checkDatabaseMount({ id, name, database }: Service): Finding[] {
   if (!database?.hiddenMount) return []
   return [
@@ -426,7 +426,7 @@ function checkService(service: Service): Finding[] {
   const isDown = severity === 'critical'
   switch (health) {
     case 'crashLooping': {
-      // The text already says that it is crash looping.
+      // Remove the prefix, which would repeat the finding's text.
       const because = common.because?.replace(/^Crash looping: /, '') ?? null
       return [
         finding({ ...common, because, severity, kind: 'crashLooping', text: `${name} is crash looping` }),
@@ -440,7 +440,7 @@ function checkService(service: Service): Finding[] {
       break
     case 'paused': {
       const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
-      // The text already says that it is paused.
+      // Remove the prefix, which would repeat the finding's text.
       const because = common.because?.replace(/^The \w+ is paused(?:: |$)/, '') || null
       const text = `the ${what} of ${name} is paused`
       found.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))

@@ -111,10 +111,10 @@ const causes: readonly Cause[] = [
 const MOUNT_ERROR =
   /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
 
-/** Docker copies the image's files into an empty volume, with their owners and modes. */
+/** Matches the error when Docker populates an empty volume and the server denies chown or chmod. */
 const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
 
-/** Null if there is no advice beyond the cause. */
+/** Suggests a fix for a mount error. Returns null if there is no specific advice. */
 export function mountRemedy(error: string): string | null {
   const outcome = parseMountFailure(error)?.outcome
   if (outcome === 'not-writable')

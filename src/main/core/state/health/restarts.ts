@@ -28,7 +28,7 @@ export interface Exit {
 }
 interface Count {
   readonly restarts: number
-  /** Whether there may have been more. */
+  /** True if the count is a lower bound. */
   readonly atLeast: boolean
 }
 
@@ -39,13 +39,13 @@ export interface Exits {
   readonly cut: ReadonlyMap<string, number>
   /** Tasks that exited because Docker stopped on their node. */
   readonly byEngine: ReadonlySet<string>
-  /** Tasks that exited during a node update while other tasks there kept running, so Docker did not stop. */
+  /** Tasks whose exit was not caused by a Docker restart, because other tasks on the node kept running. */
   readonly alone: ReadonlySet<string>
 }
 
 export const noExits: Exits = { list: [], cut: new Map(), byEngine: new Set(), alone: new Set() }
 
-/** Per service. The last exit of each slot is kept in addition. */
+/** The number of exits to keep per service, in addition to the last exit of each slot. */
 export const MAX_EXITS = 500
 
 export interface ExitContext {
@@ -134,8 +134,8 @@ function pruneExits(list: readonly Exit[]): readonly Exit[] {
 const MAX_CLOCK_SKEW_MS = 5_000
 
 /**
- * After a restart, Docker immediately reports its old tasks as exited, and the manager updates the node record.
- * Other changes, such as a new label, also update it, and a quick restart may not change the node's state.
+ * Whether the node record was updated when the task exited, which suggests a Docker restart. This is only a hint:
+ * a label change also updates the record. The node's state is no help, because a quick restart may not change it.
  */
 function coincidesWithNodeUpdate({ nodeId, createdAt, at }: Exit, nodes: ExitContext['nodes']): boolean {
   const nodeUpdatedAt = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
@@ -169,7 +169,7 @@ export const toExit = (task: Task): Exit => ({
   series: null,
 })
 
-/** The exit code is no indicator: Docker sets 128 if a container cannot start, or 126 or 127 for a bad command. */
+/** Whether the container failed to start. Checks the message, because Docker sets an exit code (126-128) anyway. */
 export const neverStarted = ({ error }: Pick<Task, 'error'>): boolean =>
   error !== null && /starting container failed|failed to create (?:shim )?task/i.test(error)
 
@@ -223,7 +223,7 @@ const MINUTE_MS = 60_000
 /** Three exits within this window start a crash loop. A full window without an exit ends it. */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3
-/** A few exits while a service's dependencies are starting are not a crash loop yet. */
+/** Ignore exits during this initial period, because the service's dependencies may still be starting. */
 const LOOP_GRACE_MS = 20_000
 
 /** @param slots the result of `getCurrentExits` @param now milliseconds */

@@ -1,4 +1,4 @@
-// On a node whose kernel does not support the routing mesh, published ports are dead although the service runs.
+// Finds nodes whose kernel lacks routing mesh support. Published ports do not work on those nodes.
 import type { ClusterState } from '../clusterState.ts'
 
 type MeshState = Pick<ClusterState, 'nodes' | 'pressures'>

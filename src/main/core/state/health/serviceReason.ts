@@ -128,7 +128,7 @@ export function findUnresolvedFailures(
     .sort((a, b) => b.since.localeCompare(a.since))
 }
 
-/** Swarm allocates a task's networks and ports before scheduling it. That is either quick or never finishes. */
+/** Network and port allocation is normally quick, so a task that waits longer than this is stuck. */
 const ALLOCATION_GRACE_MS = 15_000
 
 function describeWait(service: Service, tasks: readonly Task[], now: number): Reason | null {
@@ -142,7 +142,7 @@ function describeWait(service: Service, tasks: readonly Task[], now: number): Re
   if (first === undefined || missing <= 0) return null
   const engine = first.message === '' ? null : first.message
   if (first.state === 'new' && now - Date.parse(first.createdAt) > ALLOCATION_GRACE_MS) {
-    return { plain: 'Swarm cannot allocate its networks or published ports', engine }
+    return { plain: 'Swarm cannot allocate the service’s networks or published ports', engine }
   }
   return {
     plain:

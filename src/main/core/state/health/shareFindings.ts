@@ -7,7 +7,7 @@ import type { ClusterState } from '../clusterState.ts'
 type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'>
 
 const MAX_NAMES = 3
-/** With less than this, writes fail or are about to. */
+/** A share with less free space than this counts as full. */
 const FULL_BELOW_BYTES = 1024 * 1024
 
 export function listNames(names: readonly string[]): string {

@@ -22,10 +22,10 @@ const MAX_SHARES_PER_NODE = 50
 /** The longest that a whole check may take, including its SSH round trips. */
 export const SHARE_CHECK_TIMEOUT_MS = 25_000
 
-/** Repeating a refused sudo would fill the node's security log, and could lock the account. */
+/** Hosts on which sudo failed. It is not retried, because that could flood the auth log or lock the account. */
 const hostsWithoutRoot = new WeakSet<Host>()
 
-/** Without root, only the servers' ports are checked. Errors: those of the shell. */
+/** Checks the node's mounted shares. Without root, only checks that the file servers' ports are open. */
 export async function checkShareMounts(
   host: Host,
   signal: AbortSignal,
@@ -59,7 +59,7 @@ export async function checkShareMounts(
   })
 }
 
-/** The error for a request that a hung share blocked. Null if no share hangs on the node, or if the node cannot be checked. */
+/** Returns an error that names the node's unresponsive shares. Null if there are none or the check cannot run. */
 export async function findShareHang(
   host: Host,
   hostname: string,
@@ -103,7 +103,7 @@ export function parseMounts(output: string): Mount[] {
         : null,
     })
   }
-  // The servers take turns, so that the limit leaves none of them unchecked.
+  // Interleave the shares by server, so that every server is still checked if the list is truncated.
   return [...Map.groupBy(mounts.values(), ({ server }) => server).values()]
     .flatMap((shares) => shares.map((mount, turn) => ({ mount, turn })))
     .sort((a, b) => a.turn - b.turn)
@@ -112,8 +112,8 @@ export function parseMounts(output: string): Mount[] {
 }
 
 /**
- * `stat -f` always asks the server. If the kernel does not let a blocked `stat` be killed, it keeps the lock on the volume's
- * folder, so no second one starts. The script does not wait for it, because only `head` runs in the foreground.
+ * Probes each share with `stat -f`, which always contacts the server. A hung `stat` may be unkillable, so it runs in
+ * the background and holds a lock on the volume's folder, which prevents later checks from piling up.
  */
 const statScript = (mounts: readonly Mount[], seconds: number): string =>
   [

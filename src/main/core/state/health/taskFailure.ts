@@ -37,15 +37,17 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   }
   if (/executable file not found|exec: .*no such file|exec format error/i.test(error)) {
     const command = /exec: \\?"([^"\\]+)\\?"/.exec(error)?.[1]
-    if (/exec format error/i.test(error)) return `Its executable is built for the wrong CPU architecture${on}`
+    if (/exec format error/i.test(error)) return `The executable is built for the wrong CPU architecture${on}`
     return command === undefined
       ? 'Its command is not in the image'
       : `Its command ${command} is not in the image`
   }
-  if (/permission denied/i.test(error) && /exec/i.test(error)) return 'Its command is not executable'
-  if (/network .*(?:not found|could not|no available)/i.test(error)) return `Its network is not ready${on}`
+  if (/permission denied/i.test(error) && /exec/i.test(error))
+    return 'The container’s command is not executable'
+  if (/network .*(?:not found|could not|no available)/i.test(error))
+    return `The service’s network is not ready${on}`
   if (/(?:secret|config) .*not found|invalid .*(?:secret|config) reference/i.test(error)) {
-    return 'A secret or config it uses is missing'
+    return 'A required secret or config is missing'
   }
   if (/no space left on device/i.test(error)) return `The disk is full${on}`
   const startFailure = describeStartFailure(error)
@@ -60,7 +62,7 @@ function describeStartFailure(error: string): string | null {
   const user = /unable to find (user|group) ([^\s:]+)/i.exec(error)
   if (user !== null) return `The image has no ${user[1]?.toLowerCase()} ${user[2]}`
   const log = /(?:initialize|create) logging driver: (.+)$/is.exec(error)?.[1]
-  if (log !== undefined) return `Its log driver cannot start (${log.trim()})`
+  if (log !== undefined) return `The log driver cannot start (${log.trim()})`
   const sysctl = /sysctl "?([\w./-]+)"?/i.exec(error)?.[1] ?? /open \/proc\/sys\/([\w./-]+)/.exec(error)?.[1]
   if (sysctl !== undefined) return `The sysctl ${sysctl.replaceAll('/', '.')} cannot be set`
   if (/trying to mount a directory onto a file/i.test(error)) {
@@ -116,7 +118,7 @@ function describeExit(task: Task, error: string, on: string): string {
 export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): string {
   const error = task.error ?? ''
   if (task.phase === 'complete') {
-    return 'Give it a command that keeps running. If it should run only once, create a job, or set its restart condition to on-failure.'
+    return 'Give the service a command that keeps running. If it should run only once, create a job, or set its restart condition to on-failure.'
   }
   if (/unhealthy container/i.test(error)) {
     return 'Run the health check in the container to see its output, or set a longer start period.'
@@ -135,7 +137,7 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
     return 'The image needs processor features that this node lacks. MongoDB needs AVX or ARMv8.2. Use another node, or give the virtual machine the host’s processor type.'
   }
   if (/non-zero exit \(137\)/.test(error)) {
-    return 'It may have exceeded its memory limit or the memory of its node. Check its last log lines.'
+    return 'The task may have exceeded its memory limit or the memory of its node. Check its last log lines.'
   }
   if (/non-zero exit|^$/.test(error)) return 'Check its last log lines to see why it exited.'
   return mountRemedy(error) ?? 'Correct this setting and update the service.'

@@ -23,7 +23,7 @@ export interface PastEvents {
 export async function readPastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
   const query = {
     since: EPOCH_START,
-    // With a skewed local clock, the newest events would be missing, or Docker would block until that time.
+    // Use the manager's clock. A skewed local time would miss the newest events or make Docker block.
     until: toSeconds(await readManagerTime(engine, signal)),
   }
   const found: ScopedEvent[] = []
@@ -58,7 +58,7 @@ export async function* streamEvents(
 
 const toSeconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(3)
 
-/** Drops the field that is not in the contract. */
+/** Removes `scope`, which is internal and not part of the API. */
 export function withoutScope(event: ScopedEvent): SwarmEvent {
   const { id, at, type, action, actorId, actorName, text, tone, attributes } = event
   return { id, at, type, action, actorId, actorName, text, tone, attributes }

@@ -67,7 +67,7 @@ export async function readNetworkDetails(
           const found = parseNetworkDetails(onNode).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
           return { containers: found.map((each) => ({ ...each, nodeId, hostname })), unread: null }
         } catch (error) {
-          // A node knows an overlay network only while it runs a container on it.
+          // Not an error: an overlay network exists on a node only while a container there uses it.
           if (error instanceof AppError && error.code === 'engine.notFound')
             return { containers: [], unread: null }
           const why = limit.aborted
@@ -89,7 +89,7 @@ export async function readNetworkDetails(
   }
 }
 
-/** For work that does not honor the signal itself. */
+/** Rejects when the signal aborts, even if `work` cannot be canceled. */
 function withAbort<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(new AppError('timeout', 'The node did not respond in time.'))

@@ -13,7 +13,7 @@ import { normalizeService } from '../records/serviceRecord.ts'
 import { updateExits, noExits, type Exits } from '../health/restarts.ts'
 import { listTasksOf } from './tasksByService.ts'
 
-/** Information that the feed has and Docker's response lacks. */
+/** Restart history and clock from the cluster feed, which Docker's responses do not include. */
 export interface FeedHistory {
   /** Includes tasks that Docker has pruned. */
   exits(serviceId: string): Exits

@@ -23,7 +23,7 @@ export const requestAllTasks = (engine: Engine, signal: AbortSignal): Promise<It
   requestItems(engine, request, signal)
 
 /**
- * The tasks of several services, each list by slot and newest first in it. GET /tasks with filter `service`.
+ * Returns each service's tasks, sorted by slot and then newest first. GET /tasks with filter `service`.
  * A service that has no tasks or no longer exists gets an empty list.
  * @param maxBatched with more services than this, all tasks are requested at once
  */

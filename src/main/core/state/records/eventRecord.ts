@@ -19,7 +19,7 @@ const idOf = (
   ...fields: readonly [timeNano: number, type: string, action: string, actorId: string]
 ): string => fields.join('-')
 
-/** The id that the event for an object change would have. @param time the object's nanosecond timestamp */
+/** Builds an event ID for an object change. @param time the object's nanosecond timestamp */
 export function eventId(time: string, type: string, action: string, actorId: string): string {
   const [, fraction = ''] = /\.(\d+)/.exec(time) ?? []
   const seconds = Math.floor(Date.parse(time) / 1000)

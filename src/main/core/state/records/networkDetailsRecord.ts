@@ -61,7 +61,7 @@ const attachedRecord = z.object({
   Spec: z.object({
     Name: text,
     TaskTemplate: z.object({ Networks: attachment }).nullish(),
-    /** The location before API 1.25. */
+    /** Before API 1.25, networks were listed here instead of in TaskTemplate. */
     Networks: attachment,
   }),
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),

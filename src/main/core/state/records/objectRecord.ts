@@ -81,7 +81,7 @@ export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[]
       isPreviousSpec: spec !== Spec,
     })
     return [
-      // A config without a file is the one that the credential spec names.
+      // Skip config references without a file, which belong to the credential spec.
       ...files.flatMap(({ id, File }) =>
         File ? use(id, { target: File.Name, uid: File.UID, gid: File.GID, mode: File.Mode }) : [],
       ),

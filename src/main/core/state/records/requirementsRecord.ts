@@ -1,4 +1,4 @@
-// Parses a task's placement requirements, and generic resources, which nodes and task templates both list.
+// Parses a task's placement requirements, and the generic resources of nodes and tasks.
 import { z } from 'zod'
 import type { TaskNeeds } from '../../../../shared/model/service.ts'
 import { list, text, numberOrZero } from '../../docker/fieldSchemas.ts'

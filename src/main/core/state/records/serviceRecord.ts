@@ -79,7 +79,7 @@ const serviceRecord = z.object({
         GlobalJob: z.object({}).nullish(),
       })
       .nullish(),
-    /** The location before API 1.25. Old services still use it. */
+    /** Before API 1.25, networks were listed here instead of in TaskTemplate. Old services still use this field. */
     Networks: attachments,
     EndpointSpec: z.object({ Ports: list(portRecord) }).nullish(),
   }),

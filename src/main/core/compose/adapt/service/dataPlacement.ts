@@ -91,7 +91,7 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
       : {
           ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
           way: group.hostname ?? preferred[index % preferred.length] ?? '',
-          // Multiple replicas may be meant to have separate volumes, for example as caches.
+          // Off by default for multiple replicas with unshared volumes, which may be separate caches on purpose.
           on: others.length > 0 || hasSingleReplica(context),
         }),
     at: valueOf(node, 'volumes'),

@@ -195,7 +195,7 @@ function rewriteEnv(
   const multiline: string[] = []
   let differs = false
   for (let at = 0; at < text.length;) {
-    // A dollar sign before an unknown name is probably literal, as in a password hash.
+    // Treat `$` as a literal character if no known variable follows it, as in a password hash.
     let hasLiteralDollar = false
     const { name, value, end } = parseEnvStatement(
       text,

@@ -132,7 +132,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
         : 'The service is restarted whenever it exits',
     reason: isOneOff
       ? 'Other services wait for it to complete. By default, Swarm would restart it indefinitely.'
-      : 'It has no restart setting, so Compose would leave it stopped.',
+      : 'The service has no restart setting. Compose would leave it stopped, but Swarm restarts it by default.',
     switchable: false,
     ways: [
       { id: 'keep', label: 'Keep it running' },
@@ -140,7 +140,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
     ],
     way: isOneOff ? 'once' : 'keep',
     noOpOption: 'keep',
-    // Use the last key's position, so that this is listed after the service's more important changes.
+    // Use the last key's position, so that this proposal is listed after the service's other changes.
     at: node.items.findLast(({ key }) => file.place(key) !== null)?.key,
   })
   if (way === 'once')

@@ -80,7 +80,7 @@ function adaptMount(context: RuleContext, item: unknown, index: number): readonl
   return adaptRelativeBind(context, item, index, mount)
 }
 
-/** Absolute paths are kept, but they must exist on every node that can run the task. */
+/** Reports that an absolute bind path must exist on every node that can run the task. */
 function reportAbsoluteBind(context: RuleContext, { source }: Mount, item: unknown): void {
   context.stack.problems.push({
     severity: 'note',

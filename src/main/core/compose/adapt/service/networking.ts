@@ -52,7 +52,7 @@ export function adaptNetworking(context: RuleContext): void {
   }
 }
 
-/** Other services may still refer to the static address that is being removed. */
+/** Warns if other services still refer to the static IP address that is being removed. */
 function warnIfAddressUsed({ stack, service, file, path }: RuleContext, address: string, at: unknown): void {
   const texts = stack.compose.map((each) => stack.files.get(each)?.text ?? '')
   if (texts.join('\n').split(address).length <= 2) return
@@ -193,7 +193,7 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   dropKey(node, key)
   if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
   const owner = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
-  // If several services share the VPN, it is unclear which port belongs to which service.
+  // Do not move the ports if several services share the VPN, because each port's owner is unknown.
   if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
   const ports = seqIn(owner.node, 'ports')
   if (ports === null) return

@@ -59,7 +59,7 @@ describe('mounted source code of a service with a build', () => {
 })
 
 describe('a private key', () => {
-  /** This test parses 0400 as YAML 1.2 (decimal). Docker uses YAML 1.1 (octal). */
+  /** The test's YAML 1.2 parser reads 0400 as decimal 400. Docker reads it as octal. */
   const mode = 400
   const pem = (label: string): string => `-----BEGIN ${label}-----\nx\n-----END ${label}-----\n`
 

@@ -145,7 +145,7 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // Do not remember this choice: the path is source code for this service only.
+  // Do not reuse this choice for other services, whose images may not contain the files.
   if (choice.way === 'out') return []
   if (previous === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const entered = (choice.text ?? '').trim()
@@ -187,7 +187,7 @@ export function adaptRelativeBind(
   return [plainScalar(`${name}:${target}${readOnly}`)]
 }
 
-/** Excludes Compose and env files if the whole project is mounted, so that they are not served by accident. */
+/** Lists the mounted files. For the project root, omits Compose and env files to avoid exposing them. */
 function filesIn({ stack }: RuleContext, projectPath: string): readonly StackFile[] {
   const files = [...stack.files.values()]
   if (projectPath !== '.')
@@ -213,7 +213,7 @@ function bindHint(option: string | null, kept: string): string {
   if (option === 'bind')
     return 'Enter an absolute path, and create it on every node that can run the service.'
   if (option === 'local')
-    return 'Any of its files that were added to the stack are copied to the volume on the first deploy.'
+    return 'If you added files from this folder to the stack, they are copied to the volume on the first deploy.'
   return 'Enter the server and path, and copy the files that the service needs to the share.'
 }
 
@@ -232,7 +232,7 @@ const withSource = (item: unknown, short: string, source: string): unknown => {
 const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const MAX_FILES = 20
 
-/** The content takes precedence over the extension, because a `.pem` file may be a public certificate. */
+/** Classifies a file by its content first, because a `.pem` file may be a key or a public certificate. */
 function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
   const looksSecret = /(\.(key|pem|p12|pfx)|(^|\/)acme\.json)$/i.test(path) && !text.includes('-----BEGIN ')
   return looksSecret || mayBeSecret('', text) ? 'secrets' : 'configs'

@@ -46,7 +46,7 @@ function variablesFor(
   return new Map([...scoped, ...(included.get(file.path)?.variables ?? [])])
 }
 
-/** A stack has one set of variables, so an included file's values become defaults, except possible secrets. */
+/** Writes an included file's non-secret variables as `${NAME:-value}` defaults. Stacks have no per-file variables. */
 export function inlineIncludedVariables(context: RuleContext): void {
   const { file, stack, node } = context
   const inclusion = stack.included.get(file.path)
@@ -88,7 +88,7 @@ export function inlineIncludedVariables(context: RuleContext): void {
   })
 }
 
-/** Using a default lets the loader convert the value to the type of its key: string, number or boolean. */
+/** Writes the value as the variable's default, so that the loader still converts it to the expected type. */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
   if (isAlternative || /[$}]/.test(value)) return substitute(raw, () => value).text.replaceAll('$', '$$$$')
@@ -138,7 +138,7 @@ export function adaptInclude(context: RuleContext): void {
   })
   const at = stack.compose.indexOf(file.path)
   const added = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
-  // Insert after this file: the first file sets the base folder, and included files cannot conflict with it.
+  // Insert after the including file, because the first file in the list determines the base folder.
   stack.compose.splice(at + 1, 0, ...added)
   for (const { paths: includedPaths, folder, envFiles } of inclusions) {
     warnMissingEnvFiles(
