@@ -1,4 +1,4 @@
-// Lists every app domain with its certificate status, as seen from this computer.
+// Lists every app domain with its certificate status. The checks run from this computer.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -24,7 +24,7 @@ function useSite(app: string, domain: string): SiteCheck | 'unknown' | undefined
   return site.data ?? (site.error === null ? undefined : 'unknown')
 }
 
-/** Returns text such as `renews in 31 d`, or the problem. */
+/** Returns the certificate's renewal time (`renews in 31 d`), or an error message if the site check failed. */
 const useCertificateLabel = (site: SiteCheck | 'unknown' | undefined): string => {
   const now = useNow()
   if (site === undefined) return 'checking'

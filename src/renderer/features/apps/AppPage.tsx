@@ -90,7 +90,7 @@ export function AppPage() {
   )
 }
 
-/** Includes the canary's logs while one is running. */
+/** Shows the app's logs, merged with the canary's logs during a canary deployment. */
 function AppLogs({ app: { serviceId, next } }: { readonly app: App }) {
   const nextId = next?.serviceId
   const target = useMemo<LogTarget>(

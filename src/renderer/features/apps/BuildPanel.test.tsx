@@ -55,7 +55,9 @@ it('offers to use the detected port and to rebuild a version whose image was rem
   const gone = within(await screen.findByRole('list', { name: 'Versions' }))
   await user.click(await gone.findByRole('button', { name: 'Build again…' }))
   expect(page.inputsOf('apps.look')).toMatchObject([{ url: source.url, ref: 'cccccccccccc' }])
-  expect(screen.getByText('VITE_API changed since this build, which reads it.')).toBeVisible()
+  expect(
+    screen.getByText('VITE_API changed since this build. Build again to apply the change.'),
+  ).toBeVisible()
   await user.click(await screen.findByRole('button', { name: 'Use port 8080…' }))
   await waitFor(() =>
     expect(page.inputsOf('actions.preview')).toMatchObject([

@@ -1,4 +1,4 @@
-// Shows the log of the running build, or of the selected one if none is running.
+// Shows the running build's log. If no build is running, shows the log of the selected past build.
 import { Button, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
@@ -84,7 +84,7 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
       </Panel>
     )
   const { status, word } = buildStateLabels[build.state]
-  // A failed version can recover on its own or after a settings change.
+  // Hide the failure if the version has since become healthy, for example after a settings change.
   const hasRecovered = isHealthy && app !== null && currentVersion(app)?.commit === build.commit
   return (
     <Panel
@@ -158,7 +158,8 @@ function RebuildNotice({ app }: { readonly app: App }) {
   return (
     <div className={classes.notice}>
       <StatusLabel status="warn">
-        {formatList(unbuilt)} changed since this build, which reads {unbuilt.length === 1 ? 'it' : 'them'}.
+        {formatList(unbuilt)} changed since this build. Build again to apply the{' '}
+        {unbuilt.length === 1 ? 'change' : 'changes'}.
       </StatusLabel>
       <DisabledReason reason={blocked}>
         <Button size="xs" variant="default" loading={deploy.isPending} onClick={() => deploy.mutate(commit)}>

@@ -89,7 +89,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       />
       <TextInput
         label="Registry"
-        description="Images are pushed with the credentials saved in Settings. If empty, they go to the swarm’s registry, or are copied over SSH if there is none."
+        description="Images are pushed here with the credentials saved in Settings. Leave empty to use the swarm’s registry. If the swarm has no registry, images are copied over SSH."
         placeholder="registry.example.com/shop"
         {...form.text('registry')}
         {...plainText}
@@ -105,7 +105,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       )}
       <Input.Wrapper
         label="Build secrets"
-        description="For RUN --mount=type=secret,id=NAME. Not stored in the image. Leave a value empty to keep it."
+        description="Available to RUN --mount=type=secret,id=NAME and not stored in the image. Leave a value empty to keep the saved secret."
         error={form.errors['buildSecrets']}
       >
         <KeyValueEditor

@@ -37,10 +37,12 @@ export interface CommitPickerProps {
   readonly onEscape: () => void
 }
 
-/** Applies separately to matching branches and matching tags. */
+/** The maximum number of branches to suggest. Tags have the same limit. */
 const MAX_REF_MATCHES = 8
 
-/** Returns the recent commits for an empty query. Otherwise returns the matches, or the query as a literal ref. */
+/**
+ * Returns the commits, branches and tags that match the query, or the recent commits if the query is empty.
+ */
 export function getChoices(offers: CommitSuggestions | null, query: string): CommitChoice[] {
   const text = query.trim()
   const wanted = text.toLowerCase()
@@ -60,7 +62,7 @@ export function getChoices(offers: CommitSuggestions | null, query: string): Com
   const found = [...matchRefs('branch', refs?.branches), ...matchRefs('tag', refs?.tags), ...listed]
   const isCommit = /^[0-9a-f]{4,40}$/.test(wanted)
   const isKnown = found.some(({ ref, kind }) => (kind === 'commit' ? ref.startsWith(wanted) : ref === text))
-  // Accept the hash of an older commit, or any text if the repository could not be read.
+  // Offer the query itself as a ref if it looks like a commit hash, or if the repository could not be read.
   const isUnlisted = !isKnown && (isCommit || offers === null)
   return isUnlisted ? [...found, { ref: text, kind: 'commit', commit: null }] : found
 }
@@ -70,7 +72,7 @@ export function CommitPicker(props: CommitPickerProps) {
   const combobox = useCombobox({ opened: true })
   const choices = getChoices(offers, query)
   const keyOf = ({ kind, ref }: CommitChoice): string => `${kind} ${ref}`
-  // The options have changed, so the highlighted index is stale.
+  // Reset the highlighted option when the list of options changes.
   useEffect(() => {
     if (query === '') combobox.resetSelectedOption()
     else combobox.selectFirstOption()

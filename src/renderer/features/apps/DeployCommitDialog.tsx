@@ -1,4 +1,4 @@
-// Deploys a chosen commit. Switches to it if it was built before, and builds it otherwise.
+// Dialog for deploying a specific commit. Reuses the commit's image if it exists, and builds one otherwise.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef, useState } from 'react'
@@ -42,7 +42,7 @@ function DeployCommitDialog({
   const { source, type, port } = app
   const [query, setQuery] = useState('')
   const [chosen, setChosen] = useState<CommitChoice | null>(null)
-  /** The commit was built before, but its image has been removed. */
+  /** True if the commit was built before, but its image has since been removed. */
   const [isImageMissing, setImageMissing] = useState(false)
   const form = useRef<HTMLDivElement>(null)
   const offers = useQuery({
@@ -129,7 +129,7 @@ function DeployCommitDialog({
   )
 }
 
-/** Returns the commit's built version, unless it is already live or the canary. */
+/** Returns the version built from the commit. Returns undefined if that is the live or canary version. */
 function findSwitchableVersion(app: App, commit: string) {
   const version = findBuiltVersion(app, commit)
   return version === currentVersion(app) || version?.image === app.next?.version.image ? undefined : version

@@ -60,7 +60,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
           detail={
             builders.length === 0
               ? 'prefers the node with the build cache, then the least loaded one'
-              : 'apps without a selected build node use the least loaded one'
+              : 'other apps are built on the least loaded node'
           }
         />
         {stalest === undefined ? (
@@ -117,7 +117,7 @@ function ProxyItem() {
       <Item
         status="idle"
         name="Traefik is not set up"
-        detail="this reverse proxy gives apps domains and HTTPS"
+        detail="Traefik is a reverse proxy that provides domains and HTTPS for apps"
         action={dialog('Set up Traefik…')}
       />
     )

@@ -13,7 +13,7 @@ export interface NetworksFieldProps {
   /** All networks in the cluster. */
   readonly networks: readonly Network[]
   readonly services: readonly Service[]
-  /** Traefik's network, which is joined automatically and not offered. */
+  /** Traefik's network. The app joins it automatically, so it is left out of the options. */
   readonly proxyNetwork?: string | null
   readonly error?: string | undefined
 }
@@ -57,8 +57,8 @@ export function NetworksField(props: NetworksFieldProps) {
 }
 
 /**
- * Returns the DNS names of the services on these networks. Uses a stack service's short alias, unless another
- * service shares it and makes it ambiguous.
+ * Returns the DNS names of the services on these networks. A stack service is listed by its short alias if the
+ * alias is unique, and by its full name otherwise.
  */
 export function getReachableNames(
   app: string,

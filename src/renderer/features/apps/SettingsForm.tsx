@@ -1,4 +1,4 @@
-// Shared by the dialogs that change some of an app's settings.
+// The form wrapper shared by all app settings dialogs.
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm, type DraftActionFormProps } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'

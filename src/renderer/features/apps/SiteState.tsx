@@ -16,7 +16,7 @@ import { SiteLink } from './SiteLink.tsx'
 
 interface SiteStateProps {
   readonly app: string
-  /** Null checks the published port. */
+  /** The domain to check. If null, the app's published port is checked instead. */
   readonly domain: string | null
   readonly url: string
   /** Whether the app has a running task. */

@@ -158,9 +158,9 @@ interface StepsProps {
   readonly onSend: (percent: number) => void
 }
 
-/** Lists the traffic percentages. During a gradual rollout, also shows when each one is due. */
+/** Lists the steps of the traffic split. During a gradual rollout, also shows when each step starts. */
 function Steps({ next: { percent, grows, since }, name, disabledReason, isPending, onSend }: StepsProps) {
-  /** Time until the next step, which is applied within 30 seconds of being due. */
+  /** Time until the next step is due. The step can be applied up to 30 seconds later. */
   const remainingSeconds = useNowSelector((now) =>
     Math.max(0, Math.ceil((Date.parse(since) + SHARE_STEP_MS - now) / 60_000) * 60),
   )
@@ -227,7 +227,7 @@ interface VersionSummaryProps {
   readonly baseline?: TaskLoad
 }
 
-/** Smaller differences in memory use are not shown. */
+/** A difference in memory use between the two versions is shown only if it reaches this percentage. */
 const MIN_DIFFERENCE_PERCENT = 10
 
 function VersionSummary({

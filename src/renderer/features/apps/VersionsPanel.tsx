@@ -1,4 +1,4 @@
-// Lists an app's versions. Recent ones can be restored within seconds, and older ones need a rebuild.
+// Lists an app's versions. Restoring a version takes seconds if its image still exists, and needs a rebuild if not.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
@@ -17,14 +17,14 @@ import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
-/** Older versions still appear in the build history. */
+/** How many versions with a pruned image to list. The rest appear only in the build history. */
 const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {
   readonly app: App
   /** The status of the app's service. */
   readonly state: LabeledStatus
-  /** Whether Traefik routes to the app, which a canary requires. */
+  /** Whether Traefik routes to the app. Canary deployments require Traefik. */
   readonly isRouted: boolean
 }
 

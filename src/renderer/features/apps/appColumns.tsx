@@ -26,7 +26,7 @@ export interface AppRow {
   readonly commitStatus: CommitStatus
 }
 
-/** A service problem takes precedence, followed by a deploy in progress and then a canary. */
+/** Returns the first status that applies: a service problem, a running deploy, a canary, or the service status. */
 export function appStatus({ app, service, isDeploying }: AppRow): LabeledStatus {
   const status = serviceStatus(service)
   if (status.status === 'bad' || status.status === 'warn') return status

@@ -28,7 +28,7 @@ export const formatSource = ({ url, ref, path }: AppSource): string =>
 export const currentVersion = ({ versions, current }: App): AppVersion | undefined =>
   versions.find(({ image }) => image === current)
 
-/** Returns undefined if the commit has no retained image and must be built. */
+/** Finds the version built from the commit. Returns undefined if no image is stored for the commit. */
 export const findBuiltVersion = ({ versions }: App, commit: string): AppVersion | undefined =>
   versions.find((version) => commit.startsWith(version.commit))
 
@@ -37,7 +37,7 @@ export interface CommitStatus {
   readonly text: string
   /** The first 12 characters of the deployable commit, or null if there is none. */
   readonly commit: string | null
-  /** May be empty. */
+  /** An explanation of the status, or an empty string. */
   readonly detail: string
 }
 

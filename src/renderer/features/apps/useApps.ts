@@ -28,7 +28,7 @@ export function useRunningOperation(app: string, kind: 'app.deploy' | 'app.besid
   )
 }
 
-/** Includes finished operations, as long as this process still knows about them. */
+/** Returns the app's latest operation of this kind, including finished operations that are still in memory. */
 export function useLatestOperation(app: string, kind: 'app.deploy' | 'app.remove') {
   const connectionId = useConnectionId()
   return useOperations()
@@ -80,7 +80,7 @@ export const toDeployAction = (
   port: app.port,
 })
 
-/** For actions that restart nothing and therefore need no confirmation. */
+/** Runs an action without a confirmation dialog. Use it only for actions that restart nothing. */
 export function useRunWithoutConfirm() {
   const client = useClient()
   const connectionId = useConnectionId()

@@ -1,4 +1,5 @@
-// Confirms that data is meant to be empty or smaller, which lets retention delete its last full backup.
+// Asks the user to confirm that an empty or unusually small backup is expected. After that, the retention policy
+// can delete the last full-size backup.
 import { useMutation } from '@tanstack/react-query'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'

@@ -1,4 +1,4 @@
-// Backs up now or on a schedule, or edits the backup of a rule: the destination, retention, and what happens to services meanwhile.
+// Dialog for running a backup, scheduling a backup or editing a backup rule.
 import { Button, Checkbox, MultiSelect, NumberInput, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
@@ -33,7 +33,7 @@ export interface BackUpDialogProps {
   readonly connectionId: string
   readonly selection: BackupSelection
   readonly control: DialogControl
-  /** Edits the action of a rule instead of running a backup. */
+  /** If set, the dialog edits this backup rule instead of running a backup. */
   readonly editing?: EditedRule
 }
 
@@ -117,7 +117,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
-  // Without a source, a selected service would not appear in the preview or the result.
+  // Selected services with no data to back up are passed separately, so the preview and result still list them.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
     const covered = new Set(
@@ -125,7 +125,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     )
     return selection.names.filter((name) => !covered.has(name))
   }, [selection, reading])
-  // The sources of selected services are resolved only once, so wait until every node has responded.
+  // A backup of services uses a fixed list of sources, so wait until every node has reported its volumes.
   const isFound =
     selection.kind === 'sources' ||
     reading?.ended === true ||
@@ -144,7 +144,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const backup = useMemo(
     (): BackupAction => ({
       kind: 'backup.create',
-      // Naming the stack lets a rule include data that is added to it later.
+      // Pass the stack name instead of its sources, so that a rule also covers volumes added later.
       ...(selection.kind === 'stack' ? { sources: [], stack: selection.name } : { sources: [...found] }),
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
@@ -152,7 +152,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     }),
     [selection, found, reportedServices, destination, meanwhile],
   )
-  // A new rule is previewed without `keep`: it has no backups of its own to delete yet.
+  // Omit `keep` when previewing a new rule, because the rule has no old backups to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
     () => [deletesOlder && !isRule ? { ...backup, keep } : backup],
     [backup, deletesOlder, isRule, keep],
@@ -209,7 +209,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const hasSource = (kind: DataSource['kind']): boolean =>
     found.length === 0 || found.some((source) => source.kind === kind)
   const names = [...new Set([...destinations.map(({ name }) => name), destination])]
-  // The sources of the rule stay in the list even if they no longer exist, so that they can be removed.
+  // Include the rule's sources even if they no longer exist, so that the user can deselect them.
   const choices = new Map(
     [
       ...(initial?.sources ?? []),

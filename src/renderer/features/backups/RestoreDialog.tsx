@@ -1,4 +1,4 @@
-// Chooses a backup and where to restore it. A new volume is the default, because no service has to stop for it.
+// Dialog for restoring a backup. The default target is a new volume, which avoids stopping any service.
 import { Button, Checkbox, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -35,7 +35,7 @@ interface RestoreDialogProps {
 interface RestoreValues {
   readonly chosen: string
   readonly isInPlace: boolean
-  /** Null until the user replaces the suggestion. */
+  /** The volume name that the user entered. If null, the suggested name is used. */
   readonly volume: string | null
   readonly node: string
   readonly move: boolean
@@ -65,7 +65,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const act = useActionDialog(connectionId)
   const cluster = useLiveCluster(connectionId)?.get()
   const nodes = [...(cluster?.nodes ?? [])]
-  // Includes services whose data is gone, because a service on a lost node needs a restore the most.
+  // Include services that have lost their data, such as after a node failure, because they need the restore.
   const users = (cluster?.services ?? []).filter((service) => data.services.includes(service.name))
   const services = users.map((service) => service.name).join(', ')
   // Computed once, so that a change in the cluster does not change the form while the user reads it.

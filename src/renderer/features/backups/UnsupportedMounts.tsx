@@ -1,4 +1,4 @@
-// Lists the mounts that no backup can include, so that nothing is skipped silently.
+// Lists the mounts that cannot be backed up, so the user knows that they are skipped.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { UnsupportedMount } from '../../../shared/model/backup.ts'

@@ -28,7 +28,7 @@ export const getDataStatus = ({
 /** Most urgent first. */
 export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)
 
-/** Null if there is nothing to note about this backup. */
+/** Returns null for an untested backup with no known problems. */
 export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
   if (backup.fileProblem !== undefined)
     return { status: 'bad', word: backup.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
@@ -79,7 +79,7 @@ export function formatLocation({ place }: Pick<DestinationState, 'place'>): stri
   return place.endpoint.kind === 'ssh' ? `${place.path} on ${place.endpoint.user}@${place.endpoint.host}` : ''
 }
 
-/** One source for each node that has a volume of this name. */
+/** Returns one backup source for each node that has the volume. */
 export const sourcesOf = ({ name, on }: Volume): DataSource[] =>
   on.map(({ hostname }) => ({ kind: 'volume', volume: name, node: hostname }))
 

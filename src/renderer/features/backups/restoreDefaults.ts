@@ -23,7 +23,7 @@ export function restoreDefaults(
     copies.find((each) => isUsable(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
   const origin = data.node ?? backup?.node
   const constraints = users.flatMap((service) => service.constraints)
-  // In order of importance. Managers come last, because a move pins the service's load to the node.
+  // Ranking criteria, most important first. Prefer workers, because the service will be pinned to the node.
   const rank = (node: SwarmNode): readonly number[] => [
     Number(node.availability === 'active'),
     Number(node.hostname === origin),
@@ -35,11 +35,11 @@ export function restoreDefaults(
     .filter((node) => node.state === 'ready' && !(state === 'unreached' && node.hostname === origin))
     .map((node) => ({ node, rank: rank(node) }))
     .toSorted((a, b) => b.rank.map((value, index) => value - (a.rank[index] ?? 0)).find(Boolean) ?? 0)
-  // Without a constraint, a service whose node is lost runs again elsewhere, but with an empty volume.
+  // A service also counts as down if Swarm rescheduled it to another node, where its volume is empty.
   const isDown = users.every(
     ({ desired, running, withoutData }) => desired > 0 && (running === 0 || withoutData.length > 0),
   )
-  // Leaving a share, or taking another swarm's data, is never the default.
+  // Do not move services by default if their data is on a network share or the backup is from another swarm.
   const mayMove = users.length > 0 && (data.share ?? null) === null && data.cluster === null
   return { backup, node: best?.node.hostname, move: mayMove && isDown }
 }

@@ -13,7 +13,7 @@ export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
 }
 
-/** Why the destinations cannot be changed from this cluster, or null. */
+/** Returns the reason that destinations are read-only in the demo, or null for a real cluster. */
 export const useDemoBlock = (connectionId: string): string | null =>
   useConnections().list?.some(({ connection }) => connection.id === connectionId && connection.demo)
     ? 'The demo keeps its backups in a temporary folder'

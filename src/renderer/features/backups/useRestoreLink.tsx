@@ -1,4 +1,4 @@
-// Opens the restore dialog for the service in the URL parameter `restore`, which other pages link to.
+// Opens the restore dialog when another page links here with `?restore=<service>`.
 import { Button } from '@mantine/core'
 import { useEffect } from 'react'
 import { useSearchParams } from 'react-router'
@@ -24,7 +24,7 @@ export function useRestoreLink(connectionId: string, reading: BackupOverview | n
       openDialog(`Restore ${service}`, ({ close }) => (
         <DataChoice connectionId={connectionId} service={service} found={found} onClose={close} />
       ))
-    // The dialog opens once for each link, not for each refresh of the list.
+    // Omit the other dependencies so that refreshing the list does not reopen the dialog.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [service, reading?.ended])
 }

@@ -53,7 +53,7 @@ interface Form extends Pick<Access, 'passwordAs'> {
   readonly prefix?: string
 }
 
-/** Tries `preferred`, then `fallback`, then `fallback` with a number. */
+/** Returns the first unused name: `preferred`, `fallback`, or `fallback` with a numeric suffix. */
 function findFreeName(
   preferred: string,
   fallback: string,

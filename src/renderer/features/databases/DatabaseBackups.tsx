@@ -26,7 +26,7 @@ import classes from './Databases.module.css'
 export interface DatabaseBackups {
   /** Null if the database is not listed. Undefined while loading. */
   readonly data: DataWithBackups | null | undefined
-  /** The rule that backs it up, or null if there is none. Undefined while loading or if the database is excluded. */
+  /** The database's backup rule, or null if it has none. Undefined while loading or if excluded from backups. */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
 }

@@ -38,7 +38,7 @@ interface ListProps {
   readonly databases: readonly AppDatabase[]
 }
 
-/** Stack-scoped tokens cannot read backups. */
+/** Omits the backup details for stack-scoped tokens, which cannot read backups. */
 export const DatabaseList = ({ databases }: ListProps) =>
   useStacksBlock() === null ? (
     <WithBackups databases={databases} />

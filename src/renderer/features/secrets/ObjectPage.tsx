@@ -214,7 +214,8 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   )
 }
 
-// Lists all versions and offers to move every service to one of them, such as after an interrupted rotation.
+// Lists the versions of a secret or config. The user can move all services to a single version, for example to
+// finish an interrupted rotation.
 
 export interface ObjectVersionsProps {
   readonly connectionId: string

@@ -29,7 +29,7 @@ export interface ValueFieldProps {
   readonly form: ValueForm
   readonly parsed: ParsedValue
   readonly onChange: (patch: Partial<ValueForm>) => void
-  /** Versions to choose from instead of a new value. */
+  /** Existing versions that the user can select instead of entering a new value. */
   readonly versions?: readonly SwarmObject[]
   /** Offers a secret driver plugin as a source. Applies only to new secrets. */
   readonly allowDriver?: boolean

@@ -9,7 +9,7 @@ export interface ObjectRow {
   readonly versions: readonly SwarmObject[]
 }
 
-/** Objects are versions of each other if they have the same kind and base name. */
+/** Creates one row per secret or config. Objects with the same kind and base name are grouped as versions. */
 export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[] {
   const families = new Map<string, SwarmObject[]>()
   for (const object of objects) {

@@ -27,7 +27,7 @@ export const emptyValue: ValueForm = {
   version: '',
 }
 
-/** Swarm's limits. A value must be strictly smaller. */
+/** Swarm rejects secrets and configs of this size or larger. */
 export const SIZE_LIMIT_KIB: Readonly<Record<ObjectKind, number>> = { secret: 500, config: 1000 }
 
 export type ParsedValue =
@@ -35,7 +35,7 @@ export type ParsedValue =
   /** `isEmpty` means that nothing was entered yet, so the error should not be shown. */
   | { readonly error: string; readonly isEmpty: boolean }
 
-/** `keptAs` is `data` without the sensitive value, which makes it safe to cache with a preview request. */
+/** Validates the value. The result's `keptAs` is a redacted copy of `data` that is safe to cache. */
 export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
   const checkSize = (bytes: number): ParsedValue | null =>
     bytes < SIZE_LIMIT_KIB[kind] * 1024
@@ -78,7 +78,10 @@ export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
   }
 }
 
-/** Returns null if there is nothing to trim. Multiline values, such as keys, need their final line break. */
+/**
+ * Removes the trailing line break from a single-line value, or returns null if there is nothing to remove.
+ * Multiline values, such as private keys, need their final line break and are not trimmed.
+ */
 export function trimTrailingNewline({ source, text, file }: ValueForm): Partial<ValueForm> | null {
   const single = /^[^\r\n]+(?=\r?\n$)/
   if (source === 'text') {

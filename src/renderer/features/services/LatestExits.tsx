@@ -1,4 +1,4 @@
-// The latest exits in a crash loop, each with the task's last log lines.
+// Lists the most recent task exits of a crash-looping service, with each task's last log lines.
 import { UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -48,7 +48,7 @@ interface ExitProps {
 function Exit({ task, service, defaultOpen }: ExitProps) {
   const { connection, nodesById } = useCluster()
   const [isOpen, setOpen] = useState(defaultOpen)
-  // If the start was not observed, the duration also includes the restart delay and container startup.
+  // If the start time is unknown, use the creation time. This adds the restart delay and container startup.
   const runtimeMs = Date.parse(task.since) - Date.parse(task.startedAt ?? task.createdAt)
   const seconds = formatSeconds(Math.max(1, Math.round(runtimeMs / 1000)))
   const Chevron = isOpen ? IconChevronDown : IconChevronRight

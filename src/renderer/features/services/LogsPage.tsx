@@ -10,7 +10,7 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import classes from './LogsPage.module.css'
 
-/** The limit for one log request. */
+/** The maximum number of services in one log request. */
 const MAX_SERVICES = 40
 
 export function LogsPage() {

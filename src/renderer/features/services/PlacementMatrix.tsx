@@ -1,4 +1,4 @@
-// A table of nodes and placement rules. A failure is amber if it is the only rule that the node fails.
+// Shows which placement rules each node passes. If a node fails only one rule, that cell is amber.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'
@@ -8,7 +8,7 @@ import { formatPlural } from '../../ui/format.ts'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceReason.module.css'
 
-/** The closest matches are listed first. More nodes that fail the same rules would add no information. */
+/** Only the nodes with the fewest failed rules are listed. */
 const MAX_ROWS = 12
 
 export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {

@@ -19,7 +19,7 @@ const MAX_PORTS = 6
 export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
   const { endpoint } = connection
-  // A node behind a jump host is usually unreachable for the browser.
+  // Offer SSH port forwarding for nodes behind a jump host, which the browser usually cannot reach.
   const offersForward = useBlocked() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')

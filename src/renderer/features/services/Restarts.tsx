@@ -3,7 +3,7 @@ import { Dash } from '../../ui/Dash.tsx'
 
 export interface RestartsProps {
   readonly count: number
-  /** Whether there may have been more: Swarm keeps only the latest tasks. */
+  /** True if `count` is a lower bound, because Swarm keeps only a limited task history. */
   readonly isAtLeast?: boolean
 }
 

@@ -31,7 +31,7 @@ export function ServiceReason({ service, tasks, isCollapsed = false }: ServiceRe
   const [isOpen, setOpen] = useState(!isCollapsed)
   const state = useCluster()
   const { reason } = service
-  // A global service has no pending tasks, because Swarm creates none for ineligible nodes.
+  // A global service with no eligible node shows as stopped, because Swarm creates no pending tasks for it.
   const isUnplaced =
     service.health === 'stopped' ||
     (state.tasksByService.get(service.id) ?? []).some(
@@ -176,7 +176,7 @@ function remediesFor(
   ]
 }
 
-/** If the process exited, its logs should have the cause. Any other failure points to a setting. */
+/** Links to the logs if the last failed task exited with an error code, and to the settings otherwise. */
 function getFixButton(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
   const last = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')

@@ -1,4 +1,4 @@
-// Sits at the right end of a tab bar.
+// The "Show stopped tasks" checkbox at the right end of a tab bar.
 import { Checkbox } from '@mantine/core'
 import classes from './StoppedTasksToggle.module.css'
 

@@ -1,4 +1,4 @@
-// A table of tasks with the reason of each failure, for a service or for a node.
+// Lists the tasks of a service or node, including the reason for each failure.
 import { useMemo } from 'react'
 import type { Task } from '../../../shared/model/task.ts'
 import { useCluster } from '../../api/cluster.ts'
@@ -13,7 +13,7 @@ export interface TaskTableProps {
   /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly showStopped: boolean
-  /** The subject of the page. Its column is omitted. */
+  /** Whether the tasks belong to one service or one node. The corresponding column is hidden. */
   readonly of: 'service' | 'node'
   /** The title and description of the empty state. */
   readonly emptyText?: readonly [string, string]

@@ -33,8 +33,8 @@ export const statusOrder = [
 const toServiceList = (service: Service): readonly Service[] => [service]
 
 /**
- * @param withStack false on a stack's own page
- * @param settled the metrics snapshot that the usage columns sort by
+ * @param withStack whether to include the Stack column
+ * @param sortMetrics the metrics snapshot that the usage columns sort by
  * @param onScale if omitted, the replica count is not clickable
  */
 export function serviceColumns(

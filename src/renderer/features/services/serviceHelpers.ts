@@ -48,7 +48,7 @@ export const getScaleDisabledReason = (service: Pick<Service, 'mode'>): string |
 export const getRollbackDisabledReason = (service: Pick<Service, 'canRollBack'>): string | null =>
   service.canRollBack ? null : 'There is no previous version to roll back to'
 
-/** `from` is the displayed count, so a concurrent change is detected as a conflict. */
+/** Sends the displayed replica count as `from`, so that the action fails if someone else has scaled the service. */
 export const toScaleAction = (service: Service): ActionInput => {
   const replicas = service.mode.kind === 'replicated' ? service.mode.replicas : 0
   return { kind: 'service.scale', service: service.name, replicas, from: replicas }

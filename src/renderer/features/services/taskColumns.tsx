@@ -25,9 +25,9 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly connectionId: string
   /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** The subject of the page. Its column is omitted. */
+  /** Whether the tasks belong to one service or one node. The corresponding column is hidden. */
   readonly of: 'service' | 'node'
-  /** The metrics snapshot that the usage columns sort by. `tasksOf` is the service or node that it covers. */
+  /** The metrics used to sort the usage columns. They cover the service or node in `tasksOf`. */
   readonly settled: ThrottledMetrics
   readonly tasksOf: TaskScope | null
 }
@@ -38,7 +38,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
     const service = servicesById.get(task.serviceId)?.name ?? task.serviceId
     return `${address.service(connectionId, service, 'logs')}?task=${encodeURIComponent(task.id)}`
   }
-  // A current task is linked by slot, so the URL still works after the task is replaced.
+  // Link to current tasks by slot instead of by ID, so that the URL still works after a task is replaced.
   const pageOf = (task: Task): string =>
     address.task(
       connectionId,

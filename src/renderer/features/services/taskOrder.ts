@@ -46,8 +46,8 @@ export const findDepartedNodes = (health: ClusterHealth | null): ReadonlySet<str
   )
 
 /**
- * A node's containers are removed when it leaves the swarm, but the last reported state of its tasks is still
- * `running`.
+ * Marks tasks as stopped if their node has left the swarm. Their containers are gone, but Swarm still reports
+ * the tasks as `running`.
  */
 export function markDepartedTasksStopped(
   tasks: readonly Task[],

@@ -20,7 +20,7 @@ export function taskReason(
   return null
 }
 
-/** Explains that a task started without its predecessor's data. Returns null for all other tasks. */
+/** Returns a warning if the task started without the previous task's volume data, and null otherwise. */
 export function dataReason(
   { id }: Pick<Task, 'id'>,
   service: Pick<Service, 'withoutData'> | undefined,

@@ -29,7 +29,7 @@ export interface ContainerExit {
   readonly healthCheck: string | null
 }
 
-/** The task object reports neither out-of-memory kills nor health check output, so this inspects the container. */
+/** Inspects the container, because Docker's task object has no out-of-memory flag or health check output. */
 export function useContainerExit(service: Service, tasks: readonly Task[] | null): ContainerExit {
   const client = useClient()
   const connectionId = useConnectionId()

@@ -15,7 +15,7 @@ export interface ServiceTasks {
 
 const initialState: ServiceTasks = { tasks: null, error: null }
 
-/** Resubscribes after a lost connection. Key the calling component by service ID to reset the state. */
+/** Resubscribes after a lost connection. Use the service ID as the caller's React `key` to reset the state. */
 export function useServiceTasks(connectionId: string, serviceId: string): ServiceTasks {
   const api = useApi()
   const [state, setState] = useState(initialState)

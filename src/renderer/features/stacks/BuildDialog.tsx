@@ -82,7 +82,7 @@ export function BuildDialog(props: BuildDialogProps) {
       }),
     )
   if (stagedContext !== null) return <ConfirmBuild {...props} form={values} held={stagedContext} />
-  // The main process sends a placeholder instead of the value for variables saved with the last deploy.
+  // Variables saved with the last deploy arrive as `${NAME}` placeholders, so the user must enter them again.
   const redactedArgs = Object.entries(parseKeyValueLines(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )

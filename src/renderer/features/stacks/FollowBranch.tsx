@@ -60,7 +60,7 @@ export function useGitOrigin(connectionId: string, stack: string): GitOrigin | n
   return lastReadFromGit(data ?? []) ?? null
 }
 
-/** False for a commit hash, which cannot be followed. */
+/** Returns false if the ref is a commit hash, because auto-deploy needs a branch to watch. */
 export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
 
 export function FollowBranch({

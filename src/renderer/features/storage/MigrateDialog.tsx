@@ -19,13 +19,13 @@ export interface MigrateDialogProps {
   readonly control: DialogControl
 }
 
-/** `data` to `data-2`, `data-2` to `data-3`. */
+/** Increments the name's numeric suffix: `data` becomes `data-2`, and `data-2` becomes `data-3`. */
 export function nextName(name: string): string {
   const [, stem = name, number] = /^(.*?)(?:-(\d+))?$/.exec(name) ?? []
   return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
 }
 
-/** Drops empty segments. Returns null for `.` or `..`, which could escape the share. */
+/** Normalizes the path. Returns null if it contains `.` or `..`, which could point outside the share. */
 function folderPath(typed: string): string | null {
   const segments = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
   return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')

@@ -42,7 +42,7 @@ export function NewVolumePage() {
   const profiles = useQuery(shareProfilesQuery(useClient()))
   const profileId = search.get('profile')
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
-  // Prefill the form from the URL, which other pages set, for example when a stack is adapted.
+  // Prefill the form from the `share` URL parameter, which links from the stack editor set.
   const [typed, setTyped] = useState<Partial<ShareForm>>(() => {
     const named = shareFromAddress(search.get('share') ?? '')
     return named === null ? {} : toShareForm(named)
@@ -226,7 +226,7 @@ function SaveShareDialog(props: SaveShareDialogProps) {
 
 interface ShareTestPanelProps {
   readonly connectionId: string
-  /** A test of another kind of share says nothing about this one. */
+  /** The selected share type. Test results for any other type are hidden. */
   readonly kind: ShareForm['kind']
   /** Null until the form is valid. */
   readonly share: Share | null
@@ -253,7 +253,7 @@ function ShareTestPanel({
   const image = typedImage ?? imageQuery.data?.image ?? ''
   const test = run.testedShare?.kind === kind ? run.test : null
   const missing = share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
-  // A fix applies only to the share that was tested.
+  // Offer the suggested fix only if the share has not been edited since the test.
   const fix =
     test?.ended === true && JSON.stringify(run.testedShare) === JSON.stringify(share) ? test.fix : undefined
   const applyFix = () => {

@@ -28,7 +28,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
       onChange({ [name]: event.currentTarget.value }),
     ...plainText,
   })
-  // A typed address is split only when the field loses focus, because `nas:/` is already a whole address.
+  // Split a typed address on blur, not while typing, because a partial address such as `nas:/` already parses.
   const typedAddress = fieldsFromAddress(form.server)
   return (
     <div className={classes.form}>

@@ -1,4 +1,4 @@
-// The ways to use a new volume: add it to a stack file, mount it in a service, or create it on nodes.
+// Lets the user add a new volume to a stack file, mount it in a service, or create it on nodes.
 import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { z } from 'zod'

@@ -13,7 +13,7 @@ import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stac
 import { draftKey, saveDraft } from '../stacks/editor/stackDraft.ts'
 import classes from './Storage.module.css'
 
-/** Service names, without the stack prefix, by stack. */
+/** Maps each stack to its service names, without the stack prefix. */
 type Stacks = ReadonlyMap<string, readonly string[]>
 
 /** Returns a function that opens the dialog. */

@@ -3,7 +3,10 @@ import type { Client } from '../../../shared/contract/index.ts'
 import type { VolumeInventory } from '../../../shared/model/volume.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 
-/** Refreshes every 30 seconds. @param sizes also measure volumes, which is slow and turns off the refresh */
+/**
+ * Loads the cluster's volumes and refreshes them every 30 seconds.
+ * @param sizes whether to measure volume sizes. This is slow, so it disables the automatic refresh.
+ */
 export function useVolumes(connectionId: string, sizes: boolean): NodeScan<VolumeInventory> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.volumes.read({ connectionId, sizes }, { signal }),

@@ -46,14 +46,14 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
               label={hasSwarmRegistry ? 'Through the swarm’s registry' : 'Copied straight to the nodes'}
               description={
                 hasSwarmRegistry
-                  ? 'Nodes that join later pull it without Swarmdeck.'
+                  ? 'New nodes can pull the image even when Swarmdeck is not running.'
                   : `Over SSH, to ${formatPlural(ready.length - disconnected.length, 'node')}. No registry is needed. Only missing layers are copied.`
               }
             />
             <Radio
               value="registry"
               label={hasSwarmRegistry ? 'Through another registry' : 'Through a registry'}
-              description="Nodes that join later can pull it, too."
+              description="Nodes that join the swarm later can also pull the image."
             />
           </div>
         </Radio.Group>
@@ -65,7 +65,9 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
                 ? `${disconnected.length} nodes`
                 : formatList(disconnected.map(({ hostname }) => hostname))}
             </StatusLabel>
-            <p className={classes.faint}>They do not get the image, so no task starts there.</p>
+            <p className={classes.faint}>
+              Disconnected nodes will not receive the image and cannot run the app.
+            </p>
             <div>
               <ConnectMissingNodes connectionId={connection.id} size="xs" />
             </div>

@@ -64,7 +64,7 @@ export function DetectedPanel({ plan, saving, planError, edits, errors, onChange
               label="Type"
               data={appType.options.map((value) => ({ value, label: typeNames[value] }))}
               value={edits.type ?? plan.type}
-              // Overrides for one app type do not apply to another.
+              // Changing the app type clears the overrides, because they are specific to the type.
               onChange={(type) =>
                 onChange({
                   type: appType.parse(type),

@@ -103,7 +103,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
             />
             <Switch
               label="Staging certificate"
-              description="For testing only, because browsers do not trust it. Let’s Encrypt limits failed requests for real certificates."
+              description="For testing only: browsers do not trust staging certificates. Use one to check your setup without reaching the Let’s Encrypt rate limits."
               checked={proxy.staging}
               onChange={(event) =>
                 onChange({ proxy: { ...edits.proxy, staging: event.currentTarget.checked } })
@@ -160,7 +160,7 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
       </div>
       <p className={classes.faint}>
         {dns.addresses.length === 0
-          ? 'You can continue now. The certificate is issued once this record, or one with your public address, exists.'
+          ? 'You can continue now. To get a certificate, create the DNS record above, using your public IP address if it is different.'
           : 'This is fine behind a router or load balancer that forwards ports 80 and 443. Otherwise, use the record above.'}
       </p>
     </div>

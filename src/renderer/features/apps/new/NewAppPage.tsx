@@ -71,7 +71,7 @@ export function NewAppPage() {
   const { plan, isPlanned, planError } = usePlan(found, edits)
   const saving = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
   const saveDockerfile = saving?.disabledReason === null && edits.saveDockerfile === true
-  // An earlier attempt already committed the Dockerfile.
+  // If an earlier attempt already committed the Dockerfile, clear the edits that it contains.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))
@@ -88,7 +88,7 @@ export function NewAppPage() {
       return client.actions.run({ connectionId: connection.id, action: wanted })
     },
   })
-  // The service can appear before navigation finishes, which must not be reported as a name conflict.
+  // Skip the name conflict check after submitting, because the new service can appear before this page closes.
   const isCreating = create.isPending || create.isSuccess
   const validated = useMemo(
     () =>
@@ -128,7 +128,7 @@ export function NewAppPage() {
 
   const [debouncedAction] = useDebouncedValue(action, 250)
   const { preview, isCurrent, error } = useOutcome(connection.id, debouncedAction, secretNames)
-  /** Not called if the user has already left the page. */
+  /** Opens the new app's page. Not called if the user has already left this page. */
   const showApp = () => {
     drafts.set(`${connection.id} ${name}`, { source, edits })
     void navigate(address.app(connection.id, name))
@@ -256,7 +256,7 @@ function usePlan(found: RepositoryInspection | null, edits: Edits) {
   }
 }
 
-/** No preview is requested while `action` is null. */
+/** Fetches a preview of the deploy. Does nothing while `action` is null. */
 function useOutcome(
   connectionId: string,
   action: ActionInput | null,

@@ -18,7 +18,7 @@ export interface RuntimePanelProps {
   readonly name: string
   readonly edits: Edits
   readonly errors: FieldErrors
-  /** False for a folder without Git. */
+  /** False if the source folder is not a Git repository. */
   readonly hasCommits: boolean
   readonly onChange: (changes: Partial<Edits>) => void
 }

@@ -1,4 +1,4 @@
-// Edits a new app's detected and added environment variables. Each is a plain value or a secret.
+// Edits a new app's environment variables, each of which is either a plain value or a secret.
 import { ActionIcon, Menu, Select, TextInput, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -156,7 +156,7 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // Keep the entered text, but never confuse an existing secret's name with a value.
+            // Clear the value when switching to or from an existing secret, where the field holds a name.
             onClick={() =>
               onChange({
                 ...variable,

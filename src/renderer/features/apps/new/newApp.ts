@@ -1,4 +1,4 @@
-// The New app form's model: combines detected settings with the user's edits, which always take precedence.
+// Form logic for the New app page. The user's edits override the settings detected in the repository.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/parseDockerfile.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
@@ -36,7 +36,7 @@ interface Settings {
   /** Whether to commit the Dockerfile to the repository. */
   readonly saveDockerfile: boolean
   readonly replicas: number | string
-  /** MiB. */
+  /** The memory limit in MiB. */
   readonly memory: number | string
   readonly healthCheck: string
   readonly before: string
@@ -45,9 +45,9 @@ interface Settings {
   readonly path: string
   /** Used only without a domain. If empty, Docker assigns a port. */
   readonly publishedPort: number | string
-  /** The build node's ID. Empty selects one automatically. */
+  /** The build node's ID. If empty, a node is chosen automatically. */
   readonly buildOn: string
-  /** Null uses the swarm's registry if there is one, or copies the image over SSH. */
+  /** An external registry. If null, the swarm's registry is used, with copying over SSH as the fallback. */
   readonly registry: string | null
   /** Edits to the variables from `.env.example`, by name. Null omits the variable. */
   readonly named: Readonly<Record<string, Variable | null>>
@@ -67,7 +67,7 @@ export interface VolumeRow {
   readonly path: string
 }
 
-/** The result of `apps.look`. */
+/** The result of inspecting a repository with `apps.look`. */
 export interface InspectedSource {
   readonly source: AppSource
   readonly plan: AppPlan
@@ -76,7 +76,7 @@ export interface InspectedSource {
   readonly subject: string
 }
 
-/** Derives an app name from the subfolder or, without one, the repository name. */
+/** Derives an app name from the subfolder name, falling back to the repository name. */
 export const suggestAppName = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =>
   ((path || url).replace(/\/+$/, '').split(/[/:]/).at(-1) ?? '')
     .replace(/\.git$/, '')
@@ -165,9 +165,9 @@ export interface NewAppInput {
   readonly domain: string
   /** Maps variable names to the names of their new secrets. */
   readonly secretNames: Readonly<Record<string, string>>
-  /** Settings for setting up Traefik first. Null if it already exists or is not needed. */
+  /** Settings for installing Traefik before the app. Null if Traefik is already installed or is not needed. */
   readonly proxy: ProxySettings | null
-  /** False for a folder without Git. */
+  /** False if the source folder is not a Git repository. */
   readonly hasCommits: boolean
   readonly saveDockerfile: boolean
 }
@@ -256,7 +256,10 @@ export function toDeployAction(input: NewAppInput): Validated<ActionInput> {
   })
 }
 
-/** Strips values, which the preview does not need, and secrets that do not exist yet, which it would reject. */
+/**
+ * Prepares the action for a preview request. Removes sensitive values, which the preview does not need.
+ * Also removes secrets that have not been created yet, because the preview would reject them.
+ */
 export const toPreviewAction = (action: ActionInput, newSecrets: readonly string[]): ActionInput =>
   action.kind === 'app.deploy'
     ? {

@@ -48,7 +48,7 @@ function NewPreviewDialog({
       {
         group: 'Pull requests',
         items: pullRequests.map(({ number, title, by, isFork, commit }) => ({
-          // Branch names cannot contain spaces, so this cannot collide with one.
+          // Branch names cannot contain spaces, so this value never matches a branch name.
           value: `pull ${number}`,
           label: `#${number} ${title} (${by}${isFork ? ', from a fork' : ''})`,
           input: { ...action, pullRequest: number, ...(isFork && { commit }) },

@@ -67,7 +67,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
   })
   const builds = useAppBuilds()
   const wasBuilt = (name: string): boolean => builds.some((each) => each.app === name)
-  // The latest operation for each name that has no preview service yet.
+  // The latest operation for each target, excluding previews whose service already exists.
   const latestOperations = new Map(
     useOperations()
       .filter(

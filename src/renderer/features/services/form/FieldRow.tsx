@@ -12,7 +12,7 @@ export interface FieldRowProps {
   readonly path: string
   /** A short hint shown after the input. */
   readonly note?: ReactNode
-  /** Renders the input. It must use this ID to be associated with the label. */
+  /** Renders the input, which must use the given ID so that the label points to it. */
   readonly children: (id: string) => ReactNode
 }
 

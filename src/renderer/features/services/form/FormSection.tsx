@@ -12,7 +12,7 @@ export interface FormSectionProps {
   readonly fields: readonly string[]
   /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** Whether the section starts expanded when editing. For a new service, all sections do. */
+  /** Whether the section starts expanded on the edit page. On the create page, all sections start expanded. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }

@@ -133,7 +133,7 @@ export interface PairRowsProps extends SectionProps {
   readonly children?: React.ReactNode
 }
 
-/** Masking is decided on the first render, so the input type never changes while the user is typing. */
+/** Masks values that look like secrets. Checks only on the first render, so typing never changes the input type. */
 function ExistingValueInput(
   props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
     readonly 'aria-label': string
@@ -150,7 +150,7 @@ function ExistingValueInput(
   )
 }
 
-/** Labels that a stack or Swarmdeck manages are read-only. Returns null for editable labels. */
+/** Returns a note for read-only labels, which a stack or Swarmdeck manages. Returns null for editable labels. */
 const getOwnerNote = (label: string): string | null => {
   if (label.startsWith('com.docker.stack.')) return 'set by its stack'
   return label.startsWith('swarmdeck.') ? 'set by Swarmdeck' : null
@@ -165,7 +165,7 @@ const withWordBreaks = (name: string) =>
     </Fragment>
   ))
 
-/** Further pairs are collapsed unless they have been edited. */
+/** Pairs beyond this limit are collapsed unless they have been edited. */
 const MAX_VISIBLE_PAIRS = 8
 
 /** Existing keys cannot be renamed. Removed pairs stay visible with an undo button. */

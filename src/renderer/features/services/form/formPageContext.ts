@@ -14,7 +14,7 @@ export interface FieldChange {
 }
 
 export interface FormPageState {
-  /** Changes are not highlighted for a new service. */
+  /** True when creating a service, in which case changed fields are not highlighted. */
   readonly isNew: boolean
   /** The text in the "Find a setting" field. */
   readonly query: string

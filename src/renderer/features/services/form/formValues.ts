@@ -14,7 +14,7 @@ import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { parseBytes } from '../../../../shared/text/units.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 
-/** Single-value settings as text, nested by their dotted names, such as `user` or `limits.nanoCpus`. */
+/** The input text of each single-value setting. A dotted name such as `limits.nanoCpus` becomes a nested object. */
 type SettingTexts = {
   readonly [Field in Exclude<SingleField, `${string}.${string}`>]: string
 } & {
@@ -77,7 +77,7 @@ export type FormValues = SettingTexts & {
   readonly update: Policy
   readonly rollback: Policy
   readonly healthcheck: {
-    /** `program` runs without a shell. It is offered only if the service already uses that form. */
+    /** `program` runs the check without a shell. It is offered only if the service's check already does. */
     readonly kind: 'image' | 'none' | 'command' | 'program'
     readonly command: string
   }
@@ -89,7 +89,7 @@ export type FormValues = SettingTexts & {
   readonly logOptions: readonly PairValues[]
 }
 
-/** Adds the single-value settings as text. An unset setting is empty or shows Docker's default. */
+/** Adds the input text of each single-value setting to `values`. Unset settings are empty or use Docker's default. */
 export const withSettingTexts = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
   singleFields.reduce<Readonly<Record<string, unknown>>>(
@@ -142,7 +142,7 @@ const valueAt = (values: FormValues, path: string): unknown =>
       values,
     )
 
-/** Returns a clause to follow "once", such as `the container port is set` or `the CPU limit is valid`. */
+/** Completes the sentence "The preview appears once …", for example with `the container port is set`. */
 export function describeMissingFields(errors: FieldErrors, values: FormValues): string {
   const paths = Object.keys(errors)
   const isEmpty = paths.every((path) => valueAt(values, path) === '')
@@ -221,7 +221,7 @@ export function toDraft(
   return { errors }
 }
 
-/** The draft value for an empty field. */
+/** Returns the value to use when the field is left empty. */
 function defaultOf(field: SingleField): unknown {
   const { kind, unset } = getSettingRow(field)
   const read = settingKinds[kind].parse(unset)

@@ -1,4 +1,4 @@
-// Converts edits in the service form to changes, and merges them with concurrent changes to the service.
+// Turns form edits into a list of service changes, and merges in changes that others made in the meantime.
 import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
@@ -27,7 +27,7 @@ export const pairFields = ['env', 'labels', 'containerLabels'] as const
 export const getPairs = (values: FormValues, field: PairField): readonly PairValues[] =>
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
-/** @param baseline the spec that the user started from. It provides the `from` value of each change. */
+/** @param baseline the service spec from before the edits, which provides each change's `from` value */
 export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = toFormValues(baseline, names)
   const errors: Record<string, string> = {}
@@ -71,7 +71,7 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
   return { changes, errors }
 }
 
-/** The settings of a new service that have no field in ServiceDraft. */
+/** Returns the settings that ServiceDraft cannot hold, as additional changes for the new service. */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
   const extra = formFields.filter(
@@ -126,7 +126,7 @@ export function mergePairs(
 export const fieldOf = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
-/** Formats the changed setting's value in `form` for display next to its field. */
+/** Formats the value that `form` holds for the changed setting. */
 export function formatSettingValue(change: ServiceChange, form: FormValues): string {
   if ('name' in change) {
     const value = getPairs(form, change.field).find(({ key }) => key === change.name)?.value

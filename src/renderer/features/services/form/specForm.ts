@@ -29,7 +29,7 @@ import {
   type FieldParser,
 } from './formValues.ts'
 
-/** An unset setting is empty or shows Docker's default. */
+/** Settings that the spec does not define are left empty or filled with Docker's default. */
 export function toFormValues(spec: Json, names: SpecNames): FormValues {
   const value = (field: SettingField): unknown => readSetting(spec, { field }, names)
   const texts = (field: SettingField): string[] => listOf(value(field)).map(textOf)
@@ -39,7 +39,7 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
   const log = readLogSetting(spec)
   const values = {
     name: textOf(spec['Name']),
-    // A new digest is resolved from the tag, as the docker CLI does.
+    // Strip the digest, so that it is resolved from the tag again, as in the docker CLI.
     image: textOf(value('image')).replace(/@.*$/, ''),
     mode: replicas === null ? 'global' : 'replicated',
     replicas: numberOf(replicas),
@@ -66,7 +66,7 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
     logOptions: Object.entries(log?.options ?? {}).map(([key, each]) => ({ key, value: each, known: true })),
   }
   return withSettingTexts(values, (field) => {
-    // With no policy, parallelism is 1. Within a policy, a missing value means 0 (all at once).
+    // Docker defaults parallelism to 1 if there is no policy, but to 0 (all at once) if the policy omits it.
     const isAllAtOnce = field.endsWith('.parallelism') && getPath(spec, settings[field].at[0]) !== undefined
     return value(field) ?? (isAllAtOnce ? 0 : null)
   })

@@ -1,4 +1,4 @@
-// The highest recent usage of any one task, shown next to the service's resource limits.
+// Peak memory and CPU usage per task over the last 24 hours, shown next to the service's resource limits.
 import { useQuery } from '@tanstack/react-query'
 import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'

@@ -31,7 +31,7 @@ export interface ServiceEdit extends ServiceEdits {
 
 /** @param live the service's current spec */
 export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
-  // The live spec, except that edited settings keep the value that the user started from.
+  // Edits are compared with this spec. It follows the live spec, but edited settings keep their original value.
   const [baseline, setBaseline] = useState(live)
   const form = useForm<FormValues>({
     initialValues: toFormValues(live, names),

@@ -110,8 +110,8 @@ export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPan
 }
 
 /**
- * Lists workers first, because a full disk on a manager can stop the cluster. Managers come last, for services
- * that must run on one.
+ * Returns the nodes that can store volume data. Workers come first, because a full disk on a manager can stop
+ * the cluster. Managers are included for services that must run on a manager.
  */
 function getDataNodes(all: readonly SwarmNode[]): { nodes: string[]; managers: string[] } {
   const nodes = all
@@ -217,7 +217,7 @@ function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
   const nodes = useBuildNodes()
   const { build } = adaptation
   if (build === undefined) return null
-  // Prefer `build.image`, which has its variables resolved. It is stale until the latest input has been processed.
+  // Use `build.image`, which has its variables resolved, unless the input has changed since it was computed.
   const image = typed === adaptation.text ? build.image : typed
   const open = () =>
     openDialog(

@@ -81,7 +81,7 @@ export function CodeEditor(props: CodeEditorProps) {
   const view = useRef<EditorView | null>(null)
   const openPath = useRef(path)
   const states = useRef(new Map<string, EditorState>())
-  // The last text synced with the parent. When it comes back as a prop, it must not overwrite newer typing.
+  // The last text sent to the parent. It is ignored when it comes back as a prop, so newer input is not lost.
   const reportedText = useRef<string | null>(null)
 
   useEffect(() => {
@@ -173,7 +173,7 @@ function createExtensions(
     if (pendingDoc === null) return
     const text = pendingDoc.toString()
     pendingDoc = null
-    // Another file may be open by now.
+    // The user may have switched to another file during the debounce delay.
     if (latest.current.path === path) reportedText.current = text
     latest.current.onChange(path, text)
   }

@@ -109,7 +109,7 @@ async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSour
 
 function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   const [isOver, setOver] = useState(false)
-  // In the desktop app, the next panel handles folders, because its native dialog also returns the path.
+  // The desktop app selects folders in FromFolder instead, where a native dialog also provides the path.
   const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {
@@ -250,14 +250,14 @@ export function RepositoryForm(props: RepositoryFormProps) {
   )
 }
 
-/** Like Docker Compose, names the stack after its folder, even if the path ends in the Compose file. */
+/** Names the stack after the folder that contains the Compose file, as Docker Compose does. */
 const suggestName = (path: string): string =>
   (pathSegments(path).findLast((name) => !isYaml(name) && name !== '.git' && name !== '.') ?? '').replace(
     /\.git$/,
     '',
   )
 
-/** Folders that many repositories use for their Compose file. */
+/** Folder names that are too generic to use as a stack name. */
 const GENERIC_FOLDER = /^\.?(deploy(ments?)?|docker|compose|swarm|stacks?)$/i
 
 function suggestGitName({ url, path }: GitLocation): string {

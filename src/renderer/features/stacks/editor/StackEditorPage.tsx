@@ -67,15 +67,15 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // Once a draft is deployed, start from the latest revision, which has variables that the draft may have lost.
-  // Edits that failed to deploy stay in the draft.
+  // After a successful deploy, replace the draft with the latest revision, because a stored draft omits secret
+  // variables. After a failed deploy, keep the draft.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return
     setDraft(null)
     void queryClient.resetQueries({ queryKey: starting.queryKey })
   })
-  // Memoized because a new object would trigger another check and plan.
+  // Memoized because a new object would validate the files and compute the plan again.
   const initialDraft = useMemo(
     () => (data === undefined ? null : createDraft(data.source, stack)),
     [data, stack],

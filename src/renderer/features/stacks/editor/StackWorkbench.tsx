@@ -89,7 +89,7 @@ export function StackWorkbench(props: StackWorkbenchProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // The user may have returned to the editor and made more changes in the meantime.
+            // Link the draft to the deploy only if the user has not edited the files in the meantime.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))

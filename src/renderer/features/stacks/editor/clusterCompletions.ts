@@ -10,7 +10,7 @@ export interface LiveNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
-  /** Without digests, most used first. */
+  /** Image names without digests, most used first. */
   readonly images: readonly string[]
   readonly nodes: readonly Pick<SwarmNode, 'hostname' | 'labels' | 'os' | 'architecture'>[]
   /** Saved share profiles, which can be inserted as volume options. */
@@ -83,7 +83,7 @@ function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   }))
 }
 
-/** Also declares the object as external, because a stack file can reference only declared objects. */
+/** Inserts the name and declares the object as external, because stack files must declare what they use. */
 const externalCompletion = (kind: Kind, name: string): Completion => ({
   label: name,
   type: 'variable',
@@ -104,7 +104,7 @@ const externalCompletion = (kind: Kind, name: string): Completion => ({
   },
 })
 
-/** A password stays a variable, so that the file can be shared. */
+/** Inserts a share's volume options. The password is written as a variable to keep it out of the file. */
 const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completion => ({
   label: `driver_opts of ${name}`,
   type: 'text',
@@ -126,7 +126,10 @@ export interface Declaration {
   readonly insert: string
 }
 
-/** Returns an insertion in the section's style, block or flow. Returns null if the section is not a mapping. */
+/**
+ * Returns the text edit that declares `name` as external, matching the section's YAML style (block or flow).
+ * Returns null if the section is not a mapping.
+ */
 export function getExternalDeclaration(text: string, section: string, name: string): Declaration | null {
   const newline = text.includes('\r\n') ? '\r\n' : '\n'
   const formatEntry = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`

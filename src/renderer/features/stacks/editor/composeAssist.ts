@@ -6,7 +6,7 @@ import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
 import { getClusterCompletions, emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
-/** Names from the files, and names from the cluster for external objects. */
+/** The names offered by autocomplete. They come from the stack's files, and `live` adds the cluster's objects. */
 export interface KnownNames {
   readonly services: readonly string[]
   readonly networks: readonly string[]

@@ -1,4 +1,4 @@
-// Adds a volume to a stack's draft, for opening the editor from the Storage page.
+// Adds a volume to a stack's draft when the user opens the stack editor from the Storage page.
 import type { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -11,7 +11,7 @@ import { withMount, withVolume } from './insertVolume.ts'
 
 export interface VolumeForFile {
   readonly name: string
-  /** Driver options; a password among them becomes a variable. */
+  /** The volume's driver options. Any password in them is replaced with a variable. */
   readonly options: Readonly<Record<string, string>>
   /** The volume already exists under exactly this name, without a stack prefix. */
   readonly keepsName?: boolean
@@ -28,7 +28,7 @@ const withPassword = (
 ): StackSource =>
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const defaultPasswordVariable = 'SHARE_PASSWORD'
-/** Uses a separate variable if another share already uses the default, because their passwords may differ. */
+/** Chooses the variable for the share's password. Avoids the default name if another share already uses it. */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
   files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
     ? passwordVariable(name)

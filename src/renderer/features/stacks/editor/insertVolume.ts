@@ -70,7 +70,7 @@ function editLines(text: string, change: (lines: readonly string[]) => readonly 
   return `${change(lines).join(ending)}${ending}`
 }
 
-/** Handles `volumes: { a: {} }`, which cannot take indented lines. Returns null for any other form. */
+/** Inserts the volume into an inline mapping such as `volumes: { a: {} }`. Returns null for other YAML styles. */
 function insertIntoFlowMapping(text: string, name: string, entry: readonly string[]): string | null {
   const volumes = parseDocument(text).get('volumes')
   if (!isMap(volumes) || volumes.flow !== true || volumes.items.length === 0) return null
@@ -109,7 +109,7 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     return insertLines(lines, end, own(child))
   })
 
-/** Adds nothing if the file does not have the service. */
+/** Mounts the volume in the service. Does nothing if the file does not define the service. */
 export const withMount = (text: string, service: string, volume: string, target: string): string =>
   editLines(text, (lines) => {
     const services = findBlock(lines, 'services', topLevel(lines))

@@ -66,7 +66,8 @@ const standardComposeNames = [
 ]
 
 /**
- * Uses the least nested file with a standard Compose name, and its override, or else the first YAML file.
+ * Picks the main Compose file and its override file. Prefers the file with a standard name that is closest to
+ * the root, and falls back to the first YAML file.
  * Returns null if there is no YAML file.
  */
 export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {

@@ -60,7 +60,7 @@ export function validatePath(
   return null
 }
 
-/** Appends a file to the merge order, or removes it unless it is the only Compose file. */
+/** Adds a file to the merged Compose files, or removes it from them. The last Compose file is never removed. */
 export function withMerged(source: StackSource, path: string, merged: boolean): StackSource {
   const others = source.compose.filter((each) => each !== path)
   if (merged) return { ...source, compose: [...others, path] }

@@ -1,12 +1,12 @@
-// Drafts of stack files. They are held in memory to survive navigation, and in session storage, without secrets,
-// to survive a reload.
+// Stores drafts of stack files. The copy in memory survives navigation. A second copy in session storage
+// survives a reload, but has its secrets removed.
 import { z } from 'zod'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { stackSource, type StackFile, type StackSource } from '../../../../shared/model/stack.ts'
 
 const stackDraft = z.object({
-  /** As typed; may not be a valid name yet. */
+  /** The stack name that the user entered, which may not be valid yet. */
   name: z.string(),
   source: stackSource,
   /** The fingerprint of the initial source, used to detect changes. */
@@ -97,7 +97,7 @@ export function fingerprint(source: StackSource): string {
 function hashOf(source: StackSource): string {
   let hash = 5381
   const add = (text: string): void => {
-    // Sample very large files to keep typing fast. The length, which is also hashed, catches most other edits.
+    // Hash only every 97th character of very large files to keep typing fast. Most edits also change the length.
     const step = text.length > MAX_STORED_CHARS ? 97 : 1
     for (let index = 0; index < text.length; index += step) hash = (hash * 33 + text.charCodeAt(index)) | 0
   }
@@ -109,7 +109,7 @@ function hashOf(source: StackSource): string {
   return `${source.files.length}.${hash >>> 0}`
 }
 
-/** True if the draft's deploy succeeded, or finished in any state with no changes left to deploy. */
+/** True if the draft's deploy succeeded. An unedited draft counts as deployed as soon as its deploy ends. */
 export function isDeployed(
   draft: StackDraft,
   operations: readonly Pick<Operation, 'id' | 'state'>[],
@@ -121,17 +121,18 @@ export function isDeployed(
 
 export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
 
-/** Errs on the side of caution: a false positive only means entering a value again after a reload. */
+/** Matches broadly on purpose. After a false positive, the user only has to enter the value again on reload. */
 const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**
- * Omits files that may contain secrets, so that validation reports them as missing after a reload. `.env` only
- * loses its secret values, unless a service also reads it, in which case a missing value would go unnoticed.
+ * Removes files and variables that may contain secrets. After a reload, validation reports them as missing.
+ * `.env` is kept with its secret values removed. If a service also loads `.env`, the whole file is removed,
+ * because validation would not notice the missing values.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])
   const safeVariables = Object.entries(source.env).filter(([name, value]) => !isSensitive(name, value))
-  // An omitted value must not silently fall back to the value from the last deploy.
+  // Record the removed variables, so that they do not silently fall back to their values from the last deploy.
   const lost = Object.keys(source.env).filter((name) => !safeVariables.some(([each]) => each === name))
   return {
     ...source,

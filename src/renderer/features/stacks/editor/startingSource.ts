@@ -1,4 +1,4 @@
-// The editor's initial content and diff base: the last deployed files, or else an export of the live services.
+// Loads the files that the editor starts with: the last deployed files, or an export of the running services.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../../shared/model/stack.ts'

@@ -41,7 +41,7 @@ export function useKnownNames(check: StackCheck | null): KnownNames {
   )
 }
 
-/** Without digests, the most used first. */
+/** Returns the distinct image names without digests, most used first. */
 function imagesOf(images: readonly string[]): readonly string[] {
   const counts = new Map<string, number>()
   for (const image of images) {

@@ -12,7 +12,7 @@ export interface UseStackCheck {
   readonly error: AppErrorData | null
 }
 
-// Large sources are expensive to send, so they wait longer.
+// Large sources are expensive to send, so they use a longer debounce delay.
 const DEBOUNCE_MS = 250
 const LARGE_DEBOUNCE_MS = 1_500
 const LARGE_SOURCE_CHARS = 500_000

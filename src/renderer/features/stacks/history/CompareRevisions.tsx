@@ -148,7 +148,7 @@ export interface FilePair {
   readonly change: 'same' | 'changed' | 'added' | 'removed'
 }
 
-/** Pairs all files of both revisions by path. Changed files come first; within each group, Compose files do. */
+/** Pairs the files of both revisions by path. Sorts changed files first, and Compose files first in each group. */
 export function pairFiles(left: StackSource, right: StackSource): readonly FilePair[] {
   const paths = [...new Set([...right.compose, ...left.compose, ...pathsOf(right), ...pathsOf(left)])]
   const pairs = paths.map((path) => {

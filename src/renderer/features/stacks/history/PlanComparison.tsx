@@ -1,4 +1,4 @@
-// Compares the deploys of two revisions: their outcomes, and one row for each resource that either changed.
+// Compares the deploys of two revisions. Shows both outcomes and one row for each changed resource.
 import type { PlanItem, StackPlan, StackRevision } from '../../../../shared/model/stack.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../../ui/SimpleTable.tsx'

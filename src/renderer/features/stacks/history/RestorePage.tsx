@@ -40,7 +40,7 @@ export function RestorePage() {
       ? `The editor has undeployed changes to ${stack}. Discard them first`
       : null
   const edit = () => {
-    // An empty fingerprint marks the draft as changed, because the editor compares it with a different revision.
+    // The empty fingerprint marks the draft as edited, since these files are not the latest revision.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }

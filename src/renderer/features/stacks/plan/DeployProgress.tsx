@@ -119,7 +119,10 @@ interface FailureProps {
   readonly files: EditableFiles
 }
 
-/** Offers to rename a secret whose value changed. Docker hides secret values, so the plan could not detect it. */
+/**
+ * Shows the deploy error, and offers to rename a secret whose value changed. The plan cannot catch this
+ * earlier, because Docker never reveals secret values.
+ */
 function Failure({ error, files }: FailureProps) {
   const details = renameDetails.safeParse(error.details)
   return (

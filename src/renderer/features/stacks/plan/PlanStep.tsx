@@ -238,7 +238,7 @@ type PlanInput = { readonly source: StackSource } | { readonly revision: string 
 function usePlan(connectionId: string, stack: string, planned: PlanInput, choices: PlanOptions): PlanState {
   const client = useClient()
   const { prune, resolveImage } = choices
-  // A volume that is created from a finding changes the plan.
+  // Recompute the plan after the user creates a missing volume.
   const lastVolumeCreation = useOperations()
     .filter(
       (each) =>

@@ -1,5 +1,5 @@
-// Secrets and configs are immutable. This button renames a changed one in the files, so that the next deploy
-// creates it under the new name.
+// Renames a changed secret or config in the stack's files. Secrets and configs are immutable, so the next deploy
+// must create the new value under a new name.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { renameFileObject } from '../../../../shared/compose/renameFileObject.ts'

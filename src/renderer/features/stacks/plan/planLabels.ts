@@ -30,7 +30,7 @@ export const kindHeadings: readonly (readonly [PlanItem['kind'], string])[] = [
 export const nameInFile = (stack: string, name: string): string =>
   name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
 
-/** A plan item may also list unchanged fields. */
+/** Filters out the unchanged fields that a plan item also lists. */
 export const changedFields = (item: PlanItem): readonly PlanField[] =>
   item.fields.filter((field) => field.now !== field.after)
 

@@ -37,7 +37,7 @@ function diffByPrefixAndSuffix(a: readonly string[], b: readonly string[]): Word
   return { now: toSegments(a, isUnchanged(a.length)), after: toSegments(b, isUnchanged(b.length)) }
 }
 
-/** The pairs of indices of a longest common subsequence. */
+/** Returns the index pairs of the longest common subsequence. */
 function longestCommon(a: readonly string[], b: readonly string[]): readonly (readonly [number, number])[] {
   const width = b.length + 1
   const lengths = new Uint16Array((a.length + 1) * width)

@@ -22,7 +22,7 @@ interface Row extends TemplateEntry {
 
 const nameOf = (row: Row): string => row.name
 const byPopularity = { column: 'use', descending: false } as const
-/** More categories than this do not fit in the toolbar and are shown as a menu. */
+/** With more categories than this, the toolbar shows a menu instead of buttons. */
 const MAX_CATEGORY_BUTTONS = 8
 
 export function TemplatesPage() {

@@ -115,7 +115,7 @@ export const isReachedByPort = ({ site }: TemplateEntry, { domain, isPublished }
 
 const passwordAlphabet = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
-/** 20 characters without look-alikes, or about 116 bits. */
+/** Generates 20 random characters (about 116 bits of entropy), excluding easily confused ones such as O and 0. */
 export function randomPassword(): string {
   const found: string[] = []
   while (found.length < 20) {
