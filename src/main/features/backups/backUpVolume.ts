@@ -1,4 +1,4 @@
-// Backs up the files of one volume, while the services that use it run, are paused or are stopped.
+// Backs up the files of one volume. Services that use it can keep running, or be paused or stopped first.
 import { AppError } from '../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
@@ -29,7 +29,7 @@ export interface BackupContext {
   readonly action: BackupAction
   readonly tools: BackupTools
   readonly steps: StepTools
-  /** Receives the containers on a node that may be paused, each time that list changes. */
+  /** Called with the IDs of a node's possibly paused containers whenever that list changes. */
   readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
@@ -40,14 +40,14 @@ type VolumeUse = VolumeItem['uses'][number]
 const STOP_TIMEOUT_MS = 60_000
 const RESTART_TIMEOUT_MS = 15 * 60_000
 const POLL_INTERVAL_MS = 500
-/** If this many nodes cannot mount a share, the server is the problem. */
+/** Maximum number of nodes to try for a network share. If all fail, the file server is probably at fault. */
 const MAX_READERS = 3
 
 /** A service that cannot be scaled to 0 is paused instead. */
 export const isStoppable = (service: Service): boolean =>
   service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
 
-/** Throws if a stopped service does not return to its node, even if the backup was written. */
+/** Throws if a stopped service fails to restart on its original node, even if the backup succeeded. */
 export async function backUpVolume(
   item: VolumeItem,
   context: BackupContext,
@@ -110,7 +110,7 @@ async function restart(
   }
 }
 
-/** A container that outlasts the timeout is paused instead. */
+/** Returns without an error on timeout. Containers that are still running are then paused. */
 async function waitUntilStopped(
   uses: readonly VolumeUse[],
   stoppedServices: readonly StoppedService[],
@@ -182,7 +182,7 @@ async function readOnNode(
   let files = holdVolume({ volume, on }, (engine, holder) =>
     readArchive(engine, holder, { volume, compressor, onBytes: progress.add }, signal),
   )
-  // Containers on other nodes write to a share, too.
+  // Also pause the containers on other nodes that use the same network share.
   for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
     const inner = files
     files = holdVolume(use, () => inner)

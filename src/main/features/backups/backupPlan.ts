@@ -35,16 +35,16 @@ export interface VolumeItem {
   readonly kind: 'volume'
   readonly data: ClusterData
   readonly volume: Volume
-  /** The nodes that can read it, in the order to try. Only a share has several. */
+  /** Nodes that can read the volume, in order of preference. Only a network share has more than one. */
   readonly readers: readonly [NodeVolume, ...NodeVolume[]]
-  /** The volumes through which running containers use the data, on any node. */
+  /** Every volume and node where a running container has this data mounted. */
   readonly uses: ReadonlyArray<{ readonly volume: string; readonly on: NodeVolume }>
   readonly services: readonly Service[]
-  /** Running databases whose files it holds. They are paused even if the action lets services run. */
+  /** Running databases stored in this volume. They are paused even if other services keep running. */
   readonly databases: readonly Service[]
-  /** No service or container uses it on this node. */
+  /** True if no service or container uses the volume on this node. */
   readonly isUnused: boolean
-  /** Set if its service now keeps its data elsewhere, and this backup does not cover that data. */
+  /** Set if the service has moved to another volume that this backup does not include. */
   readonly abandoned?: AppError
 }
 
@@ -65,7 +65,7 @@ export interface BackupPlan {
 
 interface Context extends Inventory {
   readonly all: readonly ClusterData[]
-  /** Nothing writes to volumes while they are read, so the files of a database are as good as its dump. */
+  /** True if services are paused or stopped during the backup, which makes database files safe to copy. */
   readonly isQuiesced: boolean
 }
 
@@ -132,7 +132,7 @@ function withoutDuplicates(items: readonly BackupItem[]): BackupItem[] {
   )
 }
 
-/** Two volumes with the same share address are read once, and the services of both are paused or stopped for that. */
+/** Merges two volumes that point to the same network share, so the services of both are paused or stopped. */
 function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
   if (item.kind !== 'volume' || other.kind !== 'volume') return item
   const services = [...new Set([...item.services, ...other.services])]
@@ -194,14 +194,14 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
       )
 }
 
-/** The layout of a database that is not dumped is unknown, so any of its volumes may hold its files. */
+/** For databases without dump support, the data folder is unknown, so every volume counts. */
 const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
   database !== undefined && (!database.dumped || database.mount?.source === volume.name)
 
 function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): VolumeItem {
   const share = shareAt(on)
   const same = share === null ? [on] : volume.on.filter((each) => shareAt(each) === share)
-  // A node that runs a task with the share has mounted it.
+  // Prefer nodes where a running task already has the share mounted.
   const [reader = on, ...others] = [...new Set([...same.filter(isRunningOn), on, ...same])]
   const services = servicesOf(volume, state)
   const users = same.flatMap((each) => each.users)
@@ -276,8 +276,8 @@ function markAbandoned(
 }
 
 /**
- * A node whose volumes could not be read fails the backup if a service may have data there. In a backup of all
- * data, any such node that is up fails it, because standalone containers may be writing there.
+ * Decides whether each unreadable node fails the backup or is skipped. A node fails it if a service may have
+ * data there. A full backup skips only nodes that are down, because others may run standalone containers.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -309,7 +309,7 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     const own = tasks.get(id) ?? []
     if (local.length === 0) return false
     if (own.some(({ desiredState }) => desiredState === 'running')) return true
-    // A task that Swarm restarted elsewhere left its data behind.
+    // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
     // Swarm forgets the tasks of a service that is scaled to 0.
@@ -317,7 +317,7 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
   })
 }
 
-/** A service can define a share that no node has as a volume, for example after a prune. Its files still exist on the server. */
+/** Reports network shares that a service uses but no node has a volume for, such as after a prune. */
 const findUnmountedShares = (services: readonly Service[], { state, volumes }: Context): BackupItem[] =>
   volumes.flatMap((volume) => {
     if (volume.on.length > 0 || (volume.kind !== 'nfs' && volume.kind !== 'cifs')) return []

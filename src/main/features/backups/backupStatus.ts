@@ -30,7 +30,7 @@ export interface BackupRule {
 type Status = Pick<DataWithBackups, 'state' | 'why'>
 
 /**
- * The data with its backups, followed by backups of data that is not in use.
+ * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
  * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
  * @param backups the backups of all swarms, newest first
  */
@@ -55,7 +55,7 @@ export function getBackupStatuses(
   )
   const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
   const hostnames = new Set(nodes.map(({ hostname }) => hostname))
-  // The first reading has no nodes yet.
+  // The node list is empty until the first scan finishes.
   const isLost = (node: string): boolean =>
     (unreachable.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
   const present = data.map((each): DataWithBackups => {
@@ -105,7 +105,7 @@ export function getBackupStatuses(
   return [...present, ...absent]
 }
 
-/** A rule's source names the node that read a share, but any node can read it. */
+/** Ignores the node when matching a network share, because any node can read it. */
 const matchesSource = (source: DataSource, { source: own, share }: ClusterData): boolean =>
   source.kind === 'volume'
     ? own.kind === 'volume' &&
@@ -167,7 +167,7 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
     const why =
       full === null
         ? 'The newest backup is empty. If that is expected, accept the size.'
-        : `A backup ${size} after one of ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
+        : `A backup ${size}, but the previous one had ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
     problems.push({ state: 'undersized', why })
   }
   return problems

@@ -118,7 +118,7 @@ test('encrypts if the destination has a passphrase, and decrypts only with that 
   expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
   expect((await buffer(backups.read(backup, signal))).toString()).toBe('secret data')
 
-  // The file's header sets the cost of scrypt, so the remaining attempts use a cheap one.
+  // Encrypt with a low scrypt work factor to keep the remaining decryption attempts fast.
   const cheap = new Encrypter()
   cheap.setScryptWorkFactor(1)
   cheap.setPassphrase('correct horse')
@@ -336,7 +336,7 @@ test('does not mistake backups for leftovers if the name of their folder contain
 
 test('counts each backup once if a rename changed only the case and the file system ignores case', async () => {
   const before = await backups.add('nas', { ...volume, cluster: 'prod' }, toStream('1'), signal)
-  // On a case-sensitive file system, a link has the same effect.
+  // Simulate a case-insensitive file system with a symlink.
   if (!existsSync(join(folder, 'Prod'))) symlinkSync('prod', join(folder, 'Prod'))
   nextDay()
   const added = await backups.add('nas', { ...volume, cluster: 'Prod' }, toStream('2'), signal)

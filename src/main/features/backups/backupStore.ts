@@ -48,7 +48,7 @@ const FILE_EXTENSIONS: Readonly<Record<DataKind, string>> = {
   mongodb: 'archive',
   redis: 'rdb',
 }
-/** A data file of this age without a manifest is left over from an interrupted backup. */
+/** A data file older than this that has no manifest is a leftover of an interrupted backup. */
 const LEFTOVER_AGE_MS = 24 * 60 * 60_000
 const PARALLEL_READS = 8
 /** Another process may use the same database, and its writes raise no change event here. */
@@ -128,7 +128,7 @@ export function createBackupStore({
     folder: string,
     signal: AbortSignal,
   ): Promise<Scan> => {
-    // Read before the listing, so that a backup that is added meanwhile does not look deleted.
+    // Read the cache first. Otherwise a backup added during the listing would be treated as deleted.
     const before = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
     const files = await storage.list(folder, signal)
     const sizes = new Map(files.map(({ path, bytes }) => [path, bytes]))
@@ -183,7 +183,7 @@ export function createBackupStore({
     const referenced = new Set(backups.map((backup) => dataPath(backup.path, backup)))
     const leftovers = files.flatMap(({ path, changedAt }) => {
       const completePath = finalPath(path)
-      // A manifest protects its data even if it cannot be read.
+      // Keep any data file that has a manifest, even an unreadable one.
       const isNeeded =
         times.has(manifestPathOf(completePath)) ||
         referenced.has(completePath) ||
@@ -211,7 +211,7 @@ export function createBackupStore({
           dataIdOfBackup(each) === backup.dataId,
       )
       const extension = `.${FILE_EXTENSIONS[backup.kind]}.zst${encrypted ? '.age' : ''}`
-      // Other swarms, other processes and other data of the same name may write to this folder in the same second.
+      // The random suffix prevents collisions with other backups written to this folder in the same second.
       const stem = `${folder}/${createdAt.toISOString().slice(0, 19).replaceAll(':', '')}Z-${randomBytes(4).toString('hex')}`
       const path = stem + extension
       const manifestPath = `${stem}.json`
@@ -356,7 +356,7 @@ export function createBackupStore({
 const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 const newestFirst = (a: StoredBackup, b: StoredBackup): number => b.createdAt.localeCompare(a.createdAt)
 
-/** The path that an unfinished file gets when it is complete. A folder's name may contain the suffix, too. */
+/** Strips the partial-file suffix from the end only, because a folder name may also contain it. */
 const finalPath = (path: string): string =>
   path.endsWith(PARTIAL_FILE_SUFFIX) ? path.slice(0, -PARTIAL_FILE_SUFFIX.length) : path
 
@@ -366,7 +366,7 @@ const toSafeName = (name: string): string =>
 
 const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
 
-/** Only the hint names the files, because they may belong to another cluster, and alerts show the message. */
+/** File names go in the hint only: alerts display the message, and the files may belong to another cluster. */
 const unreadableManifests = (paths: readonly string[]): AppError =>
   new AppError(
     'backup.damaged',

@@ -11,7 +11,7 @@ export type NewBackup = Pick<
 export interface StoredBackup extends BackupManifest {
   readonly destination: string
   readonly path: string
-  /** Set by listings. */
+  /** Set when listing the destination finds a missing or truncated data file. */
   readonly fileProblem?: FileProblem
 }
 
@@ -60,7 +60,7 @@ export interface ScopedBackups extends BackupAccess {
   isOwn(backup: StoredBackup): boolean
   /** Like `list`, but only the backups of this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
-  /** The backups of the same data at the same destination as last seen, newest first. */
+  /** Returns the cached backups that have the same source and destination, newest first. */
   seriesOf(backup: StoredBackup): StoredBackup[]
   /** The backups that `prune` could delete after a new backup of each data id. */
   wouldDelete(
@@ -71,7 +71,7 @@ export interface ScopedBackups extends BackupAccess {
   ): Promise<StoredBackup[]>
   /** Applies retention after `added` was made. @returns the deleted backups */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
-  /** Records how a test or restore went, without any error text. Ignores failures that are not the backup's fault. Never throws. */
+  /** Records a test or restore result, without error text. Ignores failures unrelated to the backup. Never throws. */
   recordLoad(
     backup: BackupRef,
     result: { readonly holds: string } | { readonly error: unknown },

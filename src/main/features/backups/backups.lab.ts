@@ -147,7 +147,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
 
   it('restarts a dump after a lost connection, and leaves no partial file', async () => {
     sql('CREATE TABLE IF NOT EXISTS held ()')
-    // Locking this table holds the dump after it has started.
+    // Lock this table to block the dump partway through.
     const db = tryOn(2, 'docker', 'ps', '-q', '--filter', `name=${stack}_db.1.`).trim()
     const psql = [db, 'psql', '-U', 'shop', '-d', 'shop', '-Atc']
     const locks = (granted: boolean): string =>

@@ -93,8 +93,8 @@ export function openCatalog(
         ),
   })
   /**
-   * Covers destinations that hold this cluster's backups or that its rules use. A destination is skipped if one
-   * of those rules failed, because that failure is already reported.
+   * Reports problems with the destinations that this cluster uses. Skips a destination if a rule that writes to
+   * it has failed, because the rule's failure is already reported.
    */
   const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): Failure[] => {
     const ruleTargets = rules(connectionId).flatMap((rule) =>
@@ -139,7 +139,7 @@ export function openCatalog(
     const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
-      // Saving calls this function again, which may already have claimed the backups at this destination.
+      // Reload the destination: saving re-enters this function, so these backups may already be claimed.
       const saved =
         claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []

@@ -7,7 +7,7 @@ import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 
-/** SSH delivers 32 KB at a time, and zlib waits for a thread for each chunk. */
+/** Large chunks reduce overhead: SSH delivers only 32 KB at a time, and each zlib call waits for a thread. */
 const CHUNK_BYTES = 2 ** 20
 /** A slow stream is flushed in smaller chunks, so that progress stays visible. */
 const MAX_CHUNK_AGE_MS = 500
@@ -25,7 +25,7 @@ export const decompressStream = (data: Bytes, signal: AbortSignal): Bytes =>
 export const gunzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(data, createGunzip({ chunkSize: CHUNK_BYTES }), signal)
 
-/** Passes a zstd stream on unchanged while it unpacks a copy for `onPlain`. Throws if the stream is corrupt. */
+/** Yields the zstd stream unchanged and sends a decompressed copy to `onPlain`. Throws if the stream is corrupt. */
 export async function* inspectZstdStream(
   zstd: Bytes,
   onPlain: (chunk: Buffer) => void,
@@ -71,7 +71,7 @@ export async function* batchChunks(data: Bytes): AsyncGenerator<Uint8Array> {
 
 async function* pipeThrough(data: Bytes, transform: Transform, signal: AbortSignal): Bytes {
   const piping = pipeline(data, transform, { signal })
-  // The reader gets the error from the transform.
+  // Safe to ignore: iterating over `transform` below throws the same error.
   piping.catch(() => {})
   try {
     yield* transform

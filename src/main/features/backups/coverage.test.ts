@@ -10,7 +10,7 @@ const withVolumes = (...volumes: string[]) =>
   requirementsOf({
     ContainerSpec: { Mounts: volumes.map((Source) => ({ Type: 'volume', Source, Target: `/${Source}` })) },
   })
-/** Its first volume holds the data folder. */
+/** A PostgreSQL service whose data folder is in the volume `data`. */
 const postgres = (name: string, data: string, ...others: string[]) => {
   const Mounts = [{ Type: 'volume', Source: data, Target: '/var/lib/postgresql/data' }]
   const database = databaseStorage({ TaskTemplate: { ContainerSpec: { Image: 'postgres:16', Mounts } } })

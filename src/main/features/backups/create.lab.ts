@@ -116,7 +116,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     await eventually(() =>
       expect([runningNodes('writer'), runningNodes('agent')]).toEqual([['node2'], ['node2']]),
     )
-    // Swarm would now start the writer on a node that runs no task.
+    // Reactivate the idle nodes, which Swarm would prefer when it restarts the writer.
     setOthers('active')
     const agent = dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.')
     const action = backupOf('notes', { meanwhile: 'stop' })

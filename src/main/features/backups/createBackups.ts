@@ -1,4 +1,4 @@
-// Backs up volumes and databases one after the other. An item that fails does not prevent the others.
+// Backs up volumes and databases one at a time. If one fails, the rest are still backed up.
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -29,7 +29,7 @@ type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
 const MAX_ATTEMPTS = 3
 const RETRY_DELAY_MS = 5000
-/** Swarm restarts the tasks of a node that was unreachable. */
+/** How long a retry waits for Swarm to restart a database task after its node was unreachable. */
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
@@ -65,7 +65,7 @@ export async function createBackups(
     async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
-      // Backups of stale data would make the rule look healthy.
+      // Fail scheduled backups of a volume that is no longer used. Succeeding would hide that the live data has no backup.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
@@ -153,7 +153,7 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // A compressor on the node holds back the first megabytes, so a dump may be running although nothing has arrived.
+  // Track the start separately from the byte count, because the node's compressor buffers the first megabytes.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }

@@ -24,7 +24,7 @@ export interface DatabaseContainer {
 }
 
 export interface InspectedServer extends DataLayout {
-  /** The mount that holds the data folder; `volume` is empty for other types. Undefined if the engine lists no mounts. */
+  /** The mount containing the data folder. `volume` is empty unless it is a volume mount. Undefined if Docker lists no mounts. */
   readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
   readonly args: readonly string[]
   readonly hasRedisConfigFile: boolean
@@ -85,9 +85,9 @@ export function clientVariables(
   ]
 }
 
-/** The password is usually an argument of the server, which hides it from the process list. */
+/** Reads the Redis password from the container's command, because Redis hides its arguments from the process list. */
 function redisPassword(command: readonly string[], args: readonly string[]): string[] {
-  // In a shell script, as in `sh -c 'redis-server --requirepass "$(cat /run/secrets/redis)"'`, a shell must expand it again.
+  // The value may be a shell expression, such as "$(cat /run/secrets/redis)", which the script must evaluate.
   const inScript = command.flatMap(
     (word) => /--requirepass[ =]+("[^"]*"|'[^']*'|\S+)/.exec(word)?.[1] ?? [],
   )[0]
@@ -97,9 +97,10 @@ function redisPassword(command: readonly string[], args: readonly string[]): str
 }
 
 /**
- * A configuration file can make Redis read other files than a load writes, so that it starts empty. Does nothing for other servers.
- * Errors: `engine.conflict` in that case, `host.commandFailed` if the server does not report its settings.
- * @param isLoading the server has just started from a dump, which it ignores if it uses an append-only file
+ * Checks that Redis reads the files that a restore writes. A config file can override their paths, and Redis would
+ * then start empty. Does nothing for other databases.
+ * Errors: `engine.conflict` if the paths differ, `host.commandFailed` if the settings cannot be read.
+ * @param isLoading also require append-only mode to be off, because it makes Redis ignore the dump
  */
 export async function checkDataFiles(
   engine: Engine,

@@ -24,7 +24,7 @@ const NODE_REASONS = {
   killed: 'it was killed',
 }
 
-/** The first match wins. `$1` in a reason is the pattern's group, which must only match a name. */
+/** The first matching pattern wins. `$1` inserts its capture group, which must match only a name, never user data. */
 const CAUSES: readonly Cause[] = [
   [
     /^swarmdeck: no data files/,
@@ -48,7 +48,7 @@ const CAUSES: readonly Cause[] = [
   ],
   [
     /max_allowed_packet/,
-    'a row exceeds the largest packet of 1 GiB',
+    'a row exceeds the maximum packet size of 1 GiB',
     `Make the row smaller, or ${COPY_FILES_HINT}.`,
   ],
   [/kernel versions 6\.19/, NODE_REASONS.kernel, 'Use a node with another kernel, or MongoDB 7.0.'],
@@ -116,7 +116,7 @@ export function databaseError(
   fallbackHint: string,
 ): AppError {
   const lines = output.split(/\r?\n/)
-  // The lines around a numbered error quote data, which could look like any other cause.
+  // Prefer the line with an error number. The surrounding lines quote user data, which could match any pattern.
   const numbered = lines.find((line) => ERROR_NUMBER.test(line))
   const number = ERROR_NUMBER.exec(numbered ?? '')
     ?.slice(1)
@@ -134,7 +134,7 @@ export function databaseError(
   )
 }
 
-/** A `host.commandFailed` marks the backup as failed, so a failure that the node caused gets another code. */
+/** Uses `operation.failed` for node problems, because `host.commandFailed` would mark the backup itself as bad. */
 export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
   const error = databaseError(summary, failure, fallbackHint)
   const { message, hint } = error

@@ -1,3 +1,3 @@
-// Which services are databases, and where they keep their data. The rules are in shared/, because the cluster state needs them, too.
+// Re-exports the database detection helpers, which live in shared/ because the cluster state also uses them.
 export { backupLabel, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 export type { DatabaseKind, DatabaseStorage } from '../../../shared/model/databaseStorage.ts'

@@ -18,13 +18,13 @@ export interface DatabaseTools {
   readonly inheritedEnv: readonly string[]
   /** Whether a new server also inherits the service's arguments. */
   readonly inheritsArgs: boolean
-  /** Options that a new server needs even if it gets no other arguments. */
+  /** Command-line options to copy from the service even if its other arguments are dropped. */
   readonly inheritedOptions: readonly string[]
   /** The option that moves the data folder. */
   readonly folderOption: string | null
   /** Succeeds once the final server is up. Images first start a setup server, which accepts no TCP connections. */
   readonly ready: string
-  /** The server reads the dump from a file when it starts. Otherwise `load` reads it. */
+  /** True if the server loads the dump from a file at startup. Otherwise the dump is piped to the `load` script. */
   readonly loadsFile: boolean
   /** Loads a dump from stdin and prints a summary of the server's contents. */
   readonly load: string
@@ -48,16 +48,16 @@ const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all]
 
 const MINUTE_MS = 60_000
 const LOCK_TIMEOUT_MS = MINUTE_MS
-/** The upper limit of MariaDB and MySQL. */
+/** The highest `max_allowed_packet` that MariaDB and MySQL accept. */
 const MAX_PACKET_BYTES = 2 ** 30
 
 const PID_FILE = '"/dev/shm/$SWARMDECK_DUMP"'
 
-/** Records the process group for `KILL_DUMP`, and prints only the end of the tool's messages, where its error is. */
+/** Wraps a dump script so that `KILL_DUMP` can stop it. Keeps only the end of stderr, which contains the error. */
 const buildKillableScript = (...script: string[]): string =>
   buildScript(
     `echo $$ 2>/dev/null >${PID_FILE}`,
-    // The shell outlives the tool, so that no zombie is left to the server.
+    // Keep the shell alive on SIGTERM so that it reaps the dump process and leaves no zombie.
     'trap : TERM',
     'dump() {',
     ...script,
@@ -107,11 +107,11 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
-    // No signals: the server is process 1, and restarts all sessions if it inherits a process that was killed.
+    // Stop the dump with SQL. PostgreSQL runs as PID 1 and restarts all sessions if it reaps a killed process.
     stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
-      // The dump may be between two databases.
+      // Run twice, because pg_dumpall briefly disconnects between databases.
       'end; sleep 1; end',
     ),
     stallTimeoutMs: 30 * MINUTE_MS,
@@ -125,7 +125,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     loadsFile: false,
     load: [
       'ask() { psql -U "$POSTGRES_USER" -wqAtX -v ON_ERROR_STOP=1 -v VERBOSITY=verbose "$@"; }',
-      // The dump changes the password halfway, so the socket must not ask for one during the load.
+      // Allow passwordless local connections during the load, because the dump changes the password partway through.
       'if ! ask -d postgres -c "" 2>/dev/null; then',
       `  hba=$(PGPASSWORD=${password} ask -d postgres -c 'SHOW hba_file') && rules=$(cat "$hba") || exit`,
       String.raw`  trap 'printf "%s\n" "$rules" >"$hba"' EXIT`,
@@ -158,7 +158,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
       'ask() { "$client" -u"$user" -Nre "$1"; }',
       'made=$(ask "SET print_identified_with_as_hex = ON; SHOW CREATE USER CURRENT_USER()" 2>/dev/null || ask "SHOW CREATE USER") && may=$(ask "SHOW GRANTS") || exit',
-      // MySQL hides the hash of its password from such a user: the dump then holds the password itself.
+      // MySQL hides the password hash from unprivileged users, so write the plain password to the dump instead.
       String.raw`quoted=$(printf %s "$MYSQL_PWD" | sed "s/[\\']/&&/g")`,
       `case $made in *'<secret>'*) made="\${made%% IDENTIFIED *} IDENTIFIED BY '$quoted'" ;; esac`,
       'printf "%s\\n" "$made" "$may" | sed "s/$/;/"',

@@ -19,7 +19,7 @@ export function visibleDestination(state: DestinationState, { access }: Caller):
   return { ...state, place: maskLocation(state.place), problem: visible }
 }
 
-/** The shape stays valid, so that scripts that read the list keep working. */
+/** Uses placeholders that still match the schema, so API clients keep working. */
 function maskLocation(storage: BackupLocation): BackupLocation {
   if (storage.kind === 'folder') return storage
   return storage.kind === 's3'
@@ -34,9 +34,9 @@ function maskLocation(storage: BackupLocation): BackupLocation {
 export function maskError(error: AppError, { name, place: storage }: BackupDestination): AppError {
   if (storage.kind === 'folder' || error.code === 'cancelled') return error
   const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
-  // SSH errors also name resolved addresses, jump hosts and key files, which cannot be listed here.
+  // Replace the whole message: SSH errors can contain IP addresses, jump hosts and key files that we cannot predict.
   if (!error.code.startsWith('backup.')) {
-    // A command that fails at the destination must not look like a backup that fails to load.
+    // Change the code, because `host.commandFailed` would mark the backup itself as bad.
     const code = error.code === 'host.commandFailed' ? 'backup.destinationRefused' : error.code
     return new AppError(code, `The SSH host of the destination ${name} cannot be used (${error.code}).`, {
       hint: seeDetails,
@@ -77,7 +77,7 @@ export async function openMaskedStorage(
     write: async (path, data, ...rest) => {
       const source = new StreamMonitor()
       await storage.write(path, source.tap(data), ...rest).catch((error: unknown) => {
-        // An error of the source is about the node, not the destination.
+        // Rethrow source stream errors unmasked. They come from the node, not the destination.
         if (source.thrown !== null) throw source.thrown.error
         rethrow(error)
       })

@@ -1,4 +1,4 @@
-// Recognizes a backup without any files, tables or keys. Its size cannot show that if the data was small to begin with.
+// Detects backups that contain no files, tables or keys. Comparing sizes would miss this for small data sets.
 import { zstdDecompressSync } from 'node:zlib'
 import type { DataKind } from '../../../shared/model/backup.ts'
 
@@ -14,7 +14,7 @@ export class EmptinessCheck {
     this.#kind = kind
   }
 
-  /** Passes the compressed backup through, and keeps its start. */
+  /** Yields the compressed stream unchanged and buffers its first bytes for `isEmpty`. */
   async *tap(zstd: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let bytes = 0
     for await (const chunk of zstd) {

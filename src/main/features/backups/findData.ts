@@ -40,7 +40,7 @@ export function findData(state: SwarmObjects, volumes: readonly Volume[]): Clust
   return [...databases.toSorted(byName), ...files.toSorted(byName)]
 }
 
-/** A replaced task gets a new anonymous volume, so a backup could not be restored to it. A service may mount one by name, though. */
+/** Anonymous volumes are skipped because each new task gets a fresh one, unless a service mounts the volume by name. */
 const isAnonymous = ({ anonymous, services }: Volume): boolean => anonymous && services.length === 0
 
 const byName = (a: ClusterData, b: ClusterData): number =>
@@ -80,7 +80,7 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
-/** A dump covers the volume that its database uses. A local volume of that name on another node holds other data. */
+/** Excludes the volume instances that a database dump already covers. Same-named volumes in use on other nodes remain. */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
   if (databases.length === 0) return volume
@@ -93,7 +93,7 @@ function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
 /** The volume on each node that uses it. A share is listed once. */
 export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
-  // Volumes that a running service left on other nodes are stale. If it is stopped, the current one is unknown.
+  // If the service is stopped, include the volume on every node, because any of them could hold the current data.
   const isStopped = running.length === 0 && servicesOf(volume, state).length > 0
   const idle = volume.on.filter(
     (each) => !running.includes(each) && (isStopped || each.users.some(isStandaloneContainer)),
@@ -123,7 +123,7 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
 const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean =>
   user.service === null && !isScratch(user)
 
-/** A share has the same files on every node. */
+/** Filter that lists each network share once, because its files are the same on every node. */
 function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVolume[]): boolean {
   const share = shareAt(volume)
   return share === null || all.findIndex((each) => shareAt(each) === share) === index
@@ -133,7 +133,7 @@ function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVol
 const getNodeReference = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
   [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
 
-/** Sockets, devices, kernel file systems and the time zone hold no data of a service. */
+/** Mount sources that contain no application data: sockets, devices, kernel file systems and time zone files. */
 const SYSTEM_PATH = /\.sock(?:et)?$|^\/(?:proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/
 
 const UNSUPPORTED_KINDS: Readonly<Record<string, UnsupportedMount['kind']>> = {
@@ -171,7 +171,7 @@ export function findUnsupported(
   return [...found].sort(([a], [b]) => a.localeCompare(b)).map(([, mount]) => mount)
 }
 
-/** A dump reads only one task. */
+/** Whether a database dump covers this mount. Requires a single replica, because only one task is dumped. */
 const isDumped = ({ database, mode }: Service, target: string): boolean =>
   database?.dumped === true && database.mountAt === target && mode.kind === 'replicated' && mode.replicas <= 1
 

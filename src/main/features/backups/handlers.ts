@@ -88,7 +88,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       const state = await clusters.get(connectionId).feed.synced(signal)
       const pendingListings = new Map(
         store.list().map((each) => {
-          // The result is recorded on the destination.
+          // Ignore errors here: `list` saves them as the destination's problem.
           const listed = backupStore.list(each.name, signal).then(
             () => each.name,
             () => each.name,
@@ -111,7 +111,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
-      // More backups may have passed the age limit by the time of the run.
+      // Evaluate retention at the time of the next run, when more backups may have expired.
       const runsAt = new Date(Math.max(Date.now(), nextAt === null ? 0 : Date.parse(nextAt)))
       const ruleBackups = createScopedBackups(
         {

@@ -1,5 +1,5 @@
-// A backup belongs to a swarm id and a data id, so that neither a connection's name nor the node that read a share matters.
-// Legacy backups record neither id: their data id is derived, and their swarm is found by the cluster's name.
+// Identifies backups by swarm ID and data ID, which stay the same if the connection is renamed or another node reads a share.
+// Legacy backups have neither ID, so the data ID is derived from the manifest and the swarm is matched by cluster name.
 import type { BackupManifest, ClusterData } from '../../../shared/model/backup.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 
@@ -58,7 +58,7 @@ export const dataIdOfBackup = (backup: Omit<Identity, 'cluster'>): string =>
 export const seriesIdOf = (backup: Identity): string =>
   JSON.stringify([backup.swarmId ?? [backup.cluster], dataIdOfBackup(backup)])
 
-/** The swarms that unclaimed legacy backups belong to by name. The caller stores them, so that a rename does not orphan the backups. */
+/** Matches legacy backups to swarms by cluster name. The caller saves the result so that it survives a rename. */
 export function claimLegacyBackups(
   backups: readonly Pick<BackupManifest, 'cluster' | 'swarmId'>[],
   swarms: readonly Swarm[],

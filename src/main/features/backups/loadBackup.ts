@@ -38,7 +38,7 @@ export interface LoadTarget {
   readonly volume: string
   /** An existing folder in the volume. Files are then unpacked into its subfolder `volume`. */
   readonly folder: string | null
-  /** The layout that the database's service uses. Without it, the image decides. */
+  /** The data layout of the database service. If null, the image's default is used. */
   readonly database: DatabaseStorage | null
 }
 
@@ -91,7 +91,7 @@ export async function* loadBackup(
   }
 }
 
-/** The target causes these failures, so their code must not mark the backup as damaged. */
+/** Converts disk-full and permission errors to `operation.failed`, so that the backup is not marked as damaged. */
 export function explainLoadError(
   error: unknown,
   { bytes }: Pick<StoredBackup, 'bytes'>,
@@ -106,7 +106,7 @@ export function explainLoadError(
     )
   if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
     return new AppError('operation.failed', 'The share does not let root write files and set their owners.', {
-      hint: 'Export it writable and with no_root_squash during the restore.',
+      hint: 'Export the share as writable with no_root_squash during the restore.',
     })
   return error
 }
@@ -125,7 +125,7 @@ async function unpack(
     await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
   } finally {
     await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup or restore removes it.
+      // The next backup or restore removes the leftover container.
     })
   }
 }
@@ -155,7 +155,7 @@ export async function* summarizeArchive(
     entry.on('end', next)
     entry.resume()
   })
-  // Docker reports an invalid archive.
+  // Ignore parse errors. Docker reports them when it extracts the archive.
   tar.on('error', () => {})
   let wake = (): void => {}
   const nextEvent = (): Promise<void> => new Promise((resolve) => (wake = resolve))

@@ -32,7 +32,7 @@ export interface NewServer {
   readonly volume: { readonly name: string; readonly folder: string } | null
   /** The environment of the database's service. */
   readonly env: readonly string[]
-  /** Its entrypoint, if the service sets one, and its arguments. */
+  /** The service's entrypoint, if set, followed by its arguments. */
   readonly args: readonly string[]
   readonly user: string | null
 }
@@ -87,7 +87,7 @@ export async function loadDatabase(
       ShmSize: SHARED_MEMORY_BYTES,
       Mounts: [
         ...(volume === null ? [] : [{ Type: 'volume', Source: volume.name, Target: volume.folder }]),
-        // The dump already has everything that the image's setup scripts create.
+        // Hide the image's init scripts, because the dump already contains everything they create.
         { Type: 'tmpfs', Target: '/docker-entrypoint-initdb.d' },
       ],
     },
@@ -128,12 +128,12 @@ export async function loadDatabase(
     return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
   } finally {
     await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup removes it.
+      // The next backup removes the leftover container.
     })
   }
 }
 
-/** The variables and arguments of the service that a new server needs to write files that the service can read. Pure. */
+/** Selects the service's variables and arguments that the temporary server needs to write compatible data files. */
 export function serverSettings({ kind, volume, env, args }: NewServer): {
   readonly Env: string[]
   readonly Cmd?: readonly string[]

@@ -4,7 +4,7 @@ import { backupManifest, type BackupManifest, type RestoreTest } from '../../../
 import { cryptStream } from './encryption.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
-/** The time, then suffixes that make the name unique. Legacy backups may have none. */
+/** File name without extension: a timestamp plus unique suffixes, which legacy backups may lack. */
 const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`
 const MANIFEST_PATH = new RegExp(String.raw`^[^/]+/[^/]+/${STEM}\.json$`)
 const DATA_NAME = new RegExp(String.raw`^${STEM}\.(?:tar|sql|archive|rdb)\.zst(?:\.age)?$`)
@@ -58,7 +58,7 @@ export async function readManifest(
 }
 
 const LOAD_FAILED = 'The backup could not be loaded.'
-/** Failures that count against a backup. The fixed texts replace the error's message, which may quote rows. */
+/** Errors that mark a backup as failed. Fixed text is stored because the original message may contain user data. */
 const FAILURE_DETAILS: Partial<Record<ErrorCode, string>> = {
   'backup.damaged': 'The backup’s file is damaged.',
   'backup.notFound': 'The backup’s file is missing.',
@@ -72,7 +72,7 @@ export function toFailedTest(error: unknown, at: string): RestoreTest | null {
   return detail === undefined ? null : { at, passed: false, detail, code: error.code }
 }
 
-/** Earlier versions stored the whole error of a failed test, and also blamed the backup for a wrong passphrase. */
+/** Sanitizes test results from older versions: removes raw error text and drops wrong-passphrase failures. */
 export function redactTest(manifest: BackupManifest): BackupManifest {
   const { tested, ...untested } = manifest
   if (tested === undefined || tested.passed || tested.code !== undefined) return manifest
@@ -95,7 +95,7 @@ export async function canDecryptExistingBackups(
   const files = (await storage.list('', signal))
     .filter(({ path }) => isDataPath(path) && path.endsWith('.age'))
     .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
-  // Clusters that share a destination may use different passphrases, and one cluster may have changed its own.
+  // Try each cluster's newest and oldest backup, because passphrases can differ between clusters and over time.
   const byCluster = Map.groupBy(files, ({ path }) => path.slice(0, path.indexOf('/')))
   const samples = new Set([...byCluster.values()].flatMap((own) => [own[0] ?? [], own.at(-1) ?? []].flat()))
   let wasRejected = false

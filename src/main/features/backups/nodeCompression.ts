@@ -10,7 +10,7 @@ export interface NodeCompressor {
   readonly format: 'zstd' | 'gzip'
 }
 
-/** The node has services to run, and level 1 takes a fraction of the default level's CPU time. */
+/** Compression level 1 uses far less CPU than the default, which limits the impact on the node's services. */
 const COMMANDS = { zstd: 'zstd -1 -q -c', gzip: 'gzip -1 -c' } as const
 const PROBE_TIMEOUT_MS = 10_000
 const PROBE_BYTES = 4 * 2 ** 20
@@ -34,7 +34,7 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
         bytes += chunk.length
       }
     } catch (error) {
-      // A connection on which the probe times out is slow.
+      // Treat a timeout during the transfer as a slow connection.
       if (signal.aborted || start === undefined) throw error
     }
     const seconds = (performance.now() - (start ?? 0)) / 1000
@@ -55,7 +55,7 @@ export function compressOnNode(
   signal: AbortSignal,
   onStderr: (text: string) => void = () => {},
 ): AsyncIterable<Uint8Array> {
-  // POSIX sh has no pipefail, so the command's status travels on a descriptor of its own.
+  // POSIX sh has no pipefail, so pass the command's exit status through file descriptor 3.
   const script = [
     'exec 4>&1',
     `status=$({ { ( ${command} ) 3>&- 4>&-; echo $? >&3; } | ${COMMANDS[format]} >&4; } 3>&1) || exit`,
@@ -80,7 +80,7 @@ export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
       if (stderr.length < MAX_STDERR_LENGTH) stderr += text
     })
     let code: number | null = 0
-    // The failure is held back until all output is unpacked, to tell a failed command from a CLI that cannot reach the engine.
+    // Record the exit code instead of throwing. A failure without any output falls back to the Docker API below.
     async function* untilFailure(): AsyncGenerator<Uint8Array> {
       try {
         yield* packed

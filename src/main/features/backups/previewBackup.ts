@@ -158,7 +158,7 @@ async function describeDestination(
     const backups = await tools.copies.listOwn(destination, signal)
     const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
-    const size = bytes === 0 ? '' : `Last time, they used ${formatPreciseBytes(bytes)}.`
+    const size = bytes === 0 ? '' : `The previous backups used ${formatPreciseBytes(bytes)}.`
     const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
     return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
   } catch (error) {

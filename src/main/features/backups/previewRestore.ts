@@ -138,7 +138,7 @@ export async function previewRestore(
   }
 }
 
-/** Reasons why the backup may not be the one that the user means. */
+/** Warns if the user may have selected the wrong backup. */
 function sourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
   const warnings: Consequence[] = []
   if (!copies.isOwn(backup))

@@ -60,7 +60,7 @@ export async function* readData(
 /** More ids than this would not fit into the request URL. */
 const MAX_FILTER_IDS = 50
 
-/** Reads no node if the action names only running databases. */
+/** Skips listing volumes on the nodes if all sources are running databases. */
 export async function readPlan(
   action: BackupAction,
   { engine, tools, signal }: ActionContext<BackupTools>,
@@ -77,7 +77,7 @@ export async function readPlan(
   signal.throwIfAborted()
   const plan = planBackup(inventory, action)
   if (!plan.items.some((item) => item.kind === 'volume' && item.isUnused)) return plan
-  // Only earlier backups show that a service used a volume. A destination that fails is reported when it is written to.
+  // Use previous backups to find which service used each unused volume. Destination errors surface later, on write.
   const earlier = await tools.copies.listOwn(action.destination, signal).catch(() => [])
   return planBackup(inventory, action, earlier)
 }

@@ -83,7 +83,7 @@ beforeEach(async () => {
   })
 })
 afterEach(async () => {
-  // Test files share their modules.
+  // Restore the mocks, because modules are shared between test files.
   vi.restoreAllMocks()
   await fake.close()
 })
@@ -109,7 +109,7 @@ describe('the swap on a share', () => {
   const STAYS_STOPPED =
     /\.swarmdeck-before-.*\.swarmdeck-restoring-\w+\. web stays stopped.*docker service scale web=1/
 
-  /** A status of null is a lost connection. */
+  /** A null exit status simulates a lost connection. */
   async function restore(statuses: Record<string, number | null>) {
     const { follow, leftovers } = await restoreBackup(action, context())
     if (follow.kind !== 'steps') throw new Error('Expected a restore with steps')

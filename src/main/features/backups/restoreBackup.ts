@@ -1,5 +1,5 @@
-// Restores a backup. It is loaded into a staging area while the services keep running, and verified there. It then becomes a new volume,
-// to which services can move, or replaces the current data, which is kept.
+// Restores a backup. The backup is loaded into a staging area and verified while the services keep running.
+// It then either becomes a new volume or replaces the current data. Replaced data is moved aside, not deleted.
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -58,7 +58,7 @@ import type { BackupTools } from './tools.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
-/** Two renames in a local volume, but one for each top-level entry on a share. */
+/** A local swap takes two renames. A share needs one per top-level entry, which can take much longer. */
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
@@ -132,12 +132,12 @@ class Restore {
   readonly #tools: BackupTools
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
-  /** The volume or folder that receives the earlier data. */
+  /** Name of the volume or folder that the replaced data is moved to. */
   readonly #before: string | null
   /** Set while the new volume exists without the complete backup. */
   #isPartial = false
   #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
-  /** Set while the share may hold both earlier and restored files. No service may start on it then. */
+  /** True while the share may contain a mix of old and restored files. Services must stay stopped. */
   #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
 
@@ -232,7 +232,7 @@ class Restore {
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
-    // A server loads a dump on the node's disk even for a share, because the share's root is in use.
+    // Dumps are always loaded on the node's local disk first, because the live database is still using the share.
     const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
     const isUpload = folder !== null && server === null
     const target = {
@@ -298,7 +298,7 @@ class Restore {
     return null
   }
 
-  /** Pulls only an image that the restore or a moving service needs on this node anyway. */
+  /** Finds an image with a shell. Pulls one only if the restore or a moved service needs it anyway. */
   async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
     const { backup, server, users } = this.#plan
     const needed = server?.image ?? users[0]?.image
@@ -349,7 +349,7 @@ class Restore {
     return { state: 'done', detail: `The earlier data is in ${before}` }
   }
 
-  /** Ignores a stop by the user, which would leave the swap half done. */
+  /** Cannot be canceled, because that would leave the swap incomplete. */
   async #swap(host: Host, staging: Staging): Promise<void> {
     const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
     this.#check(
@@ -371,7 +371,7 @@ class Restore {
     let result: ScriptResult | undefined
     try {
       result = await runShareScript(this.#job(host, staging), 'swap', staging, signal)
-      // The script has moved the earlier content back.
+      // Exit status 1 means that the script rolled back its changes.
       if (result.status === 1) this.#phase = 'unchanged'
       return result
     } finally {
@@ -443,7 +443,7 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const holder of await listVolumeContainers(engine, volume, signal)) {
-      // A task's container is about to start, and a backup reads through a container that never starts.
+      // Count task and backup containers even if they have not started: tasks soon will, and backups read without starting.
       if (
         holder.running &&
         (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))

@@ -63,7 +63,7 @@ export interface RestorePlan {
   readonly uses: readonly VolumeUse[]
   /** The volume that holds the current data, if it is known. */
   readonly from: string | null
-  /** The address of the share that moving services leave. */
+  /** Address of the network share that the services stop using after the move. */
   readonly leftShare: string | null
   /** No container may run with these volumes during the swap. */
   readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
@@ -208,7 +208,7 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
   const common = { node, volume: from, from, isInPlace: true, leftShare: null }
   if (isShare(current)) return { ...common, ...(await planShare(from, current, context)) }
   if (volumeKind(current.driver, current.options) !== 'local') throw notSwappableError(from)
-  // A service that runs only on other nodes uses other volumes of this name.
+  // Exclude services that run only on other nodes. They use different volumes with the same name.
   const users = all.users.filter(({ id, constraints }) => {
     const own = tasks.filter(({ serviceId }) => serviceId === id)
     return own.length === 0
@@ -306,7 +306,7 @@ function refuseUnstoppable(volume: string, users: readonly Service[], containers
   )
 }
 
-/** Refuses to restart a database that would lose data which the backup does not hold. */
+/** Throws if restarting this database would lose data that is not in the backup. */
 function refuseDataLoss(
   { id, name, database }: Service,
   { uses }: Target,
@@ -334,7 +334,7 @@ function refuseDataLoss(
     )
 }
 
-/** Databases that the restore restarts, and whose data is in no named volume or bind mount. */
+/** Finds databases that would lose their data on restart because they have no named volume or bind mount. */
 export function findLostDatabases({ users }: Pick<RestorePlan, 'users'>): DataRisk[] {
   return users.flatMap(({ name, database, running }) =>
     database?.mount === null && running > 0
@@ -395,7 +395,7 @@ export const moveOf = (
 
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
-/** How moving affects the services' other volumes, which stay on their node. The restored mount is omitted, since it changes on purpose. */
+/** Returns spec changes for checking whether a move leaves other volumes behind. Omits the restored mount. */
 export async function otherVolumeChanges(
   plan: RestorePlan,
   state: ClusterState,
@@ -419,7 +419,7 @@ export async function otherVolumeChanges(
   )
 }
 
-/** Keeps the constraints that the node meets. If other nodes meet them too, adds one that names the node. Pure. */
+/** Drops constraints that the node does not satisfy. Adds a pin to the node if other nodes would still match. */
 export function pinConstraints(
   { id, hostname }: SwarmNode,
   constraints: readonly string[],

@@ -42,11 +42,11 @@ export async function createStaging(host: Host, staging: Staging, signal: AbortS
   await createVolume(await host.engine(signal), volume, signal)
 }
 
-/** From now on, the next restore on the node removes the volume if it is still there. */
+/** Marks the staging volume as unused, so that the next restore on the node can remove it. */
 export const releaseStaging = ({ staging }: Staging): void => void active.delete(staging)
 
 /**
- * Removes only the loaded backup, and a volume for the earlier data that has stayed empty.
+ * Removes the staged backup. The volume created for the previous data is removed only if it is empty.
  * @param needsRepair whether a swap may have started and not finished
  * @returns `isUntouched` if the repair found that the target still has its earlier data
  */
@@ -88,7 +88,7 @@ const mixedShareError = ({ staging, target, before }: Staging): AppError =>
 
 const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
 
-/** Tries every staging volume that no running restore uses, then throws the first error. */
+/** Removes staging volumes that no running restore uses. Continues past failures, then throws the first error. */
 export async function removeAbandonedStaging(
   host: Host,
   logins: RegistryAuthProvider,

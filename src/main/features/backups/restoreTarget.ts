@@ -1,4 +1,4 @@
-// Which volume, on which node, holds the current data that a backup belongs to. Pure.
+// Finds the volume and node that a backup should be restored to.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupManifest } from '../../../shared/model/backup.ts'
@@ -15,7 +15,7 @@ import {
 const MOUNT_BY_HAND = 'Restore into a new volume without moving services, then mount it'
 
 /**
- * The volume that has taken the place of a backed-up volume, which is usually that volume itself.
+ * Returns the volume that was backed up, or its replacement if services now mount a different one.
  * @param serviceExists whether the manifest's service is still in the swarm
  */
 export function findCurrentVolume(
@@ -32,7 +32,7 @@ export function findCurrentVolume(
       : recorded.some((each) => each.service === mount.name && each.target === mount.target),
   )
   const [only, ...others] = new Set(matches.map(({ source }) => source))
-  // An older manifest has no mount target. The service's only volume could be an unrelated one, so its name must be derived from the original's.
+  // Older manifests lack mount targets, so accept a replacement only if its name is derived from the original name.
   const stem = original.replace(/-\d+$/, '')
   const isSuccessor = recorded !== undefined || only?.startsWith(`${stem}-`) === true
   if (only !== undefined && others.length === 0 && isSuccessor) return only
@@ -60,11 +60,11 @@ interface Usage {
   /** The hostname of the node that the backup was read from. */
   readonly origin: string
   readonly users: ReadonlyArray<Pick<Service, 'constraints'>>
-  /** The nodes on which the users have running tasks. */
+  /** IDs of the nodes where the services that use the volume have running tasks. */
   readonly taskNodeIds: ReadonlySet<string>
 }
 
-/** Nodes can have outdated volumes of the same name, which a restore in place must not choose. */
+/** Finds the active instance of a volume, ignoring stale volumes with the same name on other nodes. */
 export function findVolumeInUse(
   { instances, unreachable }: Pick<VolumeUsage, 'instances' | 'unreachable'>,
   { volume, origin, users, taskNodeIds }: Usage,
@@ -95,7 +95,7 @@ export function findVolumeInUse(
   if (hidden.length > 0)
     throw refuse(`${volume} is in use on ${formatList(hidden)}, which cannot be reached.`)
   if (first === undefined)
-    throw refuse(`No reachable node on which its services can run has the volume ${volume}.`)
+    throw refuse(`The volume ${volume} was not found on any reachable node where its services can run.`)
   if (candidates.length === 1) return first
   throw refuse(`${formatList(candidates.map(({ node }) => node.hostname))} each have a volume ${volume}.`)
 }

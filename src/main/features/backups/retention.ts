@@ -10,7 +10,7 @@ import type { StoredBackup } from './backupTypes.ts'
 import { isLegacy } from './identity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
-/** A backup is much smaller if it has less than this fraction of the previous size, and lost at least `MIN_DROP_BYTES`. */
+/** A size drop is reported if a backup falls below this fraction of the previous size and shrinks by `MIN_DROP_BYTES` or more. */
 const DROP_RATIO = 0.5
 const MIN_DROP_BYTES = 4096
 
@@ -33,10 +33,10 @@ const acceptedAt = (series: Series): string | undefined =>
     .sort()
     .at(-1)
 
-/** The drops that the user has not accepted, newest first. A drop lasts even if the data grows again, because new data is not the lost data. */
+/** Returns unaccepted size drops, newest first. Later growth does not clear a drop, because data may still be missing. */
 export function findSizeDrops(series: Series): SizeDrop[] {
   const since = acceptedAt(series)
-  // A full backup that failed a test may still be the only one with the data.
+  // Include backups that failed a restore test, because one may be the only copy of the data.
   const compared = series.filter(
     ({ createdAt, fileProblem }) => fileProblem === undefined && createdAt >= (since ?? ''),
   )
@@ -50,7 +50,7 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   return drops
 }
 
-/** The last full backup before each drop and, if it failed a test, the last usable one. */
+/** Protects the last backup before each size drop. If that backup is unusable, also protects the last usable one. */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(
     findSizeDrops(series).flatMap(({ full }) =>
@@ -58,14 +58,14 @@ export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
     ),
   )
 
-/** The backups that a rule deletes: only its own. Without `ruleId`, only manual backups are deleted. */
+/** Returns the expired backups created by this rule, or the expired manual backups if `ruleId` is undefined. */
 export function findExpiredBackups(
   series: Series,
   ruleId: string | undefined,
   keep: RetentionPolicy,
   now: Date,
 ): StoredBackup[] {
-  // The first small backup is kept too: it is the evidence of the drop.
+  // Also keep the first undersized backup, so that the size drop can still be detected.
   const spared = new Set([
     ...findProtectedBackups(series),
     ...findSizeDrops(series).map(({ small }) => small),
@@ -79,7 +79,7 @@ export function findExpiredBackups(
     if (isLegacy(backup) || backup.ruleId !== ruleId) continue
     if (usable >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !spared.has(backup))
       expired.push(backup)
-    // Backups from a clock that was ahead must not displace newer ones.
+    // Backups dated in the future (clock skew) do not count toward the number to keep.
     if (isUsable(backup) && Date.parse(backup.createdAt) <= now.getTime()) usable += 1
   }
   return expired
@@ -90,7 +90,7 @@ export const latestTest = (series: Series): RestoreTest | undefined =>
     .flatMap(({ tested, earlierTest }) => [tested ?? [], earlierTest ?? []].flat())
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
-/** Fields that the next manifest of a series inherits, because retention deletes the manifests that hold them. */
+/** Returns the fields to copy into the next manifest, so that they survive when retention deletes older ones. */
 export function getInheritedFields(series: Series): Pick<BackupManifest, 'earlierTest' | 'sizeAcceptedAt'> {
   const earlierTest = latestTest(series)
   const sizeAcceptedAt = acceptedAt(series)

@@ -90,7 +90,7 @@ export function createScopedBackups(
       // A series spans several folders after a connection or a share's volume was renamed.
       const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
-      // If another run overlapped, the new backup is not the newest of its series.
+      // Never delete the backup that was just added, even if a concurrent run created a newer one.
       const expired = findExpiredBackups(series, ruleId, keep, now()).filter(
         ({ path }) => path !== added.path,
       )

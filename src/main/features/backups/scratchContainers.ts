@@ -23,7 +23,7 @@ export const scratchLabels = (paused: readonly string[] = []): Record<string, st
 })
 
 const namePrefix = 'swarmdeck-backup-'
-/** Scratch containers that mount a volume get this name, so that they do not count as its users. */
+/** The name prefix lets volume usage checks ignore temporary containers. */
 export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
 export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
 

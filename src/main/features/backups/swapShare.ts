@@ -1,5 +1,5 @@
-// Replaces the content of an NFS or CIFS share by renames inside the share. The backup is loaded into a hidden folder first, and the
-// earlier content moves to another. The top folder itself is never replaced, so it keeps its owner and mode.
+// Replaces the contents of an NFS or CIFS share by renaming files. The backup is staged in a hidden folder, and the old
+// files move to a second hidden folder. The root folder is never replaced, so it keeps its owner and mode.
 import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './swapVolumes.ts'
 
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
@@ -25,7 +25,7 @@ const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${SHARE_IS_MIXED}`
 /** Arguments: the share's mount point, the staging folder and the folder for the earlier content. */
 export const shareScripts = {
   prepare: [START, 'mkdir -m 700 "$stage"'].join('\n'),
-  /** For a database, which a temporary server has loaded into the local staging volume. */
+  /** Copies a restored database from the local staging volume to the share. */
   upload: [START, 'cp -a /staging "$stage/volume"'].join('\n'),
   swap: [
     START,

@@ -1,5 +1,5 @@
-// Puts a loaded backup into a local volume by renaming Docker's folders, which takes no time and no disk space.
-// The earlier data goes straight to its own volume. The staging volume never holds it, and is therefore always safe to remove.
+// Swaps a staged backup into a local volume by renaming Docker's data folders, which is instant and needs no extra space.
+// The old data moves directly to a separate volume, so the staging volume is always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -29,7 +29,7 @@ export const volumeScripts = {
     '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
     'exit 1',
   ].join('\n'),
-  /** No task can start on a volume whose folder is missing, so a swap interrupted between renames is safe to finish. */
+  /** Finishes an interrupted swap. This is safe because no task can start while the volume's folder is missing. */
   repair: [
     START,
     'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
@@ -76,7 +76,7 @@ const SYSTEM_REASONS = new RegExp(
   'gi',
 )
 
-/** Keeps only the system's reasons, such as `Permission denied`, because the output also names the user's files. */
+/** Extracts only OS error messages, such as `Permission denied`, because the full output contains user file names. */
 export function describeFileFailure({ status, output }: ScriptResult): string {
   return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
 }

@@ -55,7 +55,7 @@ export async function verifyVolume(
         throw error
       })
       if (found !== null && (bytes === null || found.bytes === bytes)) continue
-      // The names of a volume's files are user data, so only a server's own file is named.
+      // Include the path only for the database's marker file. Other file names are user data.
       throw bytes === null
         ? new AppError(
             'operation.failed',
@@ -70,12 +70,12 @@ export async function verifyVolume(
     }
   } finally {
     await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup or restore removes it.
+      // The next backup or restore removes the leftover container.
     })
   }
 }
 
-/** Before the restore: a running Redis must read the files that a load writes, whatever its configuration file says. */
+/** Checks before a restore that the running Redis is configured to read the files that will be restored. */
 export async function verifyRunningServer(
   { backup, users }: RestorePlan,
   { state, tools, signal }: { state: ClusterState; tools: ActionTools; signal: AbortSignal },
@@ -98,7 +98,7 @@ export async function verifyRunningServer(
     { container: containerId, kind: backup.kind, name: service.name },
     signal,
   ).catch((error: unknown) => {
-    // A server that does not respond may be the reason for the restore. It is checked again at the end.
+    // Do not block the restore if Redis is not responding. The check runs again after the restore.
     if (
       error instanceof AppError &&
       error.code === 'engine.conflict' &&

@@ -63,7 +63,7 @@ export async function* withMountedVolume(
     onPaused(paused)
     for (const id of paused) {
       signal.throwIfAborted()
-      // A canceled request could still pause the container after the cleanup has tried to unpause it.
+      // Do not pass `signal`: an aborted request could still pause the container after cleanup has unpaused it.
       await pauseContainer(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
     }
     yield* read(engine, helperId)
@@ -106,12 +106,12 @@ export async function* readArchive(
       }
     } catch (error) {
       if (signal.aborted || hasOutput || bytes > 0) throw error
-      // The SSH user's CLI may not reach this daemon. If the volume itself is the problem, the API gives a better error.
+      // Fall back to the Docker API. The CLI may be unable to reach the daemon, and the API returns clearer errors.
     }
   }
   if (!hasOutput)
     yield* compressStream(observed(batchChunks(requestArchive(engine, helperId, volume, signal))), signal)
-  // If Docker cannot continue, it ends its response as if the archive were complete.
+  // Check for the tar end marker, because Docker truncates the archive without reporting an error.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
       hint: 'Pause or stop its services for the backup.',
@@ -209,7 +209,7 @@ export async function putFiles(
 
 const engineResponse = z.object({ status: z.number() })
 
-/** Docker names the file that it could not unpack. The cause is dropped too, because it may be logged. */
+/** Strips user file names from Docker's extraction error. Also drops `cause`, which could be logged. */
 function withoutFileNames(error: AppError): AppError {
   const status = engineResponse.safeParse(error.details).data?.status
   if (status === undefined) return error

@@ -105,7 +105,7 @@ async function releaseKey(
   const reason = await findReasonToKeepKey(engine, signal)
   if (reason !== null)
     return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
-  // Delete it even if this process cannot decrypt it, such as a key saved by the desktop app in browser mode.
+  // Delete the key even if this process cannot decrypt it, as when browser mode finds a key saved by the desktop app.
   await unlockKeys.retire(swarmId)
   return null
 }

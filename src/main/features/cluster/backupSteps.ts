@@ -219,13 +219,13 @@ export function backupSteps(
     },
   }
 
-  /** Another process may have just stopped a manager. */
+  /** Probes the managers directly, because another process may have just stopped one. */
   async function readRemainingQuorum(tools: StepTools, signal: AbortSignal): Promise<RemainingQuorum> {
     const nodes = await listNodes(await tools.engine(signal), signal)
     return quorumWithout(await probeManagers(nodes, node.id, { nodeHost }, signal), node.id)
   }
 
-  /** If the job fails, it has already restarted Docker. */
+  /** Waits for a job phase. No cleanup is needed on failure, because the job restarts Docker itself. */
   async function* waitForPhase(
     until: 'changing' | 'starting',
     detail: string,

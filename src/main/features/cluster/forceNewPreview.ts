@@ -37,7 +37,7 @@ export async function forceNewPreview(
         ? consequence(
             'warn',
             'Other nodes with expired certificates must rejoin.',
-            'Nodes that were offline or without a leader for as long must leave with --force and join again. The rest reconnect automatically as workers.',
+            'Nodes whose certificates have also expired must leave with --force and join again. The rest reconnect automatically as workers.',
           )
         : consequence(
             'warn',

@@ -1,4 +1,4 @@
-// Makes the connected node leave its swarm. A manager needs `force`, since it may take the quorum or swarm with it.
+// Makes the connected node leave its swarm. Managers require `force`, because leaving can break quorum or delete the swarm.
 import { majority } from '../../../shared/swarm/majority.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
@@ -19,7 +19,7 @@ export type LeaveImpact =
   | { readonly kind: 'worker' }
   /** The last manager leaves, which deletes the swarm. */
   | { readonly kind: 'swarm'; readonly workers: number }
-  /** Afterward, `left` of `managers` are reachable, and quorum requires `needed`. */
+  /** `left` is the number of managers that remain reachable, and `needed` is the quorum size. */
   | {
       readonly kind: 'manager'
       readonly quorum: boolean
@@ -85,7 +85,7 @@ export async function runLeave(
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)
   const { swarmId } = membership
-  // This may be a restored copy. The original swarm has the same ID and still needs the key.
+  // Keep the unlock key if another connection has this swarm ID, because this swarm may be only a restored copy.
   const isSwarmDeleted = impact.kind === 'swarm' && swarmId !== null && otherConnections(swarmId).length === 0
   if (isSwarmDeleted) await unlockKeys.retire(swarmId)
   return {
@@ -97,7 +97,7 @@ export async function runLeave(
   }
 }
 
-/** A newly unlocked manager blocks all other requests until it finds a leader. */
+/** Needs a timeout, because a newly unlocked manager blocks all requests until it finds a leader. */
 async function leaveWithTimeout(
   engine: Engine,
   force: boolean,

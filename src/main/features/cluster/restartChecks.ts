@@ -21,7 +21,7 @@ export async function dockerRootDir(engine: Engine, signal: AbortSignal): Promis
   return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
 }
 
-/** If Docker has just restarted, the connection is about to drop, so allow time to retry. */
+/** Allows time to reconnect, because the connection drops if Docker has just restarted. */
 const INSPECT_RETRY_MS = 20_000
 
 export async function* inspectWithRetry(
@@ -97,7 +97,7 @@ export const isActiveManager = ({ state, manager, error }: SwarmMembership): boo
 /** Right after starting, a manager may briefly report that it is a worker. */
 const ROLE_SETTLE_MS = 10_000
 
-/** Accepts an active manager, or a node that stays a worker because it was demoted while down. Stateful. */
+/** Returns a stateful check that passes once the node is an active manager, or has settled as a worker after a demotion. */
 export function createRejoinCheck(): (membership: SwarmMembership) => boolean {
   let workerSince: number | null = null
   return (membership) => {

@@ -45,7 +45,7 @@ interface CheckResult {
 }
 
 const SPARE_BYTES = 32 * 1024 * 1024
-/** Generous enough for a busy node. */
+/** Long enough for Docker to start on a busy node. */
 const START_TIMEOUT_MS = 3 * 60_000
 
 export function restoreSteps(
@@ -243,7 +243,7 @@ export async function* saveRestoredKey(
 ): AsyncGenerator<StepProgress> {
   if (backupKeys.get(backup) === null) return
   try {
-    // Save it for the backup first, since it is now known to be the right key.
+    // Save the key for the backup first, since the restore has proven it correct.
     await backupKeys.save(backup, key)
     const { swarmId } = backup
     if (unlockKeys.current(swarmId) !== null && otherConnections(swarmId).length > 0) {

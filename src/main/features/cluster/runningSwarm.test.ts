@@ -18,7 +18,7 @@ afterEach(async () => {
 
 interface Scenario {
   readonly advertise?: string
-  /** The state behind the other connection. Null if it is disconnected. */
+  /** The swarm that the second connection points to. Null if it is disconnected. */
   readonly other?: FakeSwarmOptions | null
   /** Whether both connections point to the same daemon. */
   readonly same?: boolean

@@ -8,7 +8,7 @@ import { readMembership, type SwarmMembership } from '../../core/docker/membersh
 import { isActiveManager } from './restartChecks.ts'
 import type { ClusterTools } from './tools.ts'
 
-/** A manager responds immediately if its swarm has a leader. */
+/** Short, because a manager responds immediately if its swarm has a leader. */
 const REQUEST_TIMEOUT_MS = 5000
 
 export interface RestoreTarget {
@@ -68,7 +68,7 @@ async function tryReadMembership(engine: Engine, signal: AbortSignal): Promise<S
 const swarmRunningError = (reportedBy: string, name: string): AppError =>
   new AppError(
     'engine.conflict',
-    `The backed-up swarm is still running: ${reportedBy} reports a leader, and the managers still know ${name}.`,
+    `The backed-up swarm is still running: ${reportedBy} reports a leader, and ${name} is still listed as a manager.`,
     {
       hint: `To roll back to this backup, stop Docker on the other managers first. To test the backup, restore it on a server that was never a manager.`,
     },

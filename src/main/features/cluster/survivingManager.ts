@@ -106,8 +106,8 @@ async function hasLeader(
 }
 
 /**
- * Without a leader, only the disk shows whether autolock is on. Forcing with an encrypted key drops the node out
- * of its swarm, and the next init erases its state. Forcing is therefore refused if the disk cannot be read.
+ * Reads the autolock status from disk, because the API cannot report it without a leader. Throws if the disk is
+ * unreadable: forcing a new cluster with an encrypted key removes the node from the swarm and can erase its state.
  */
 async function inspectDisk(
   engine: Engine,

@@ -69,7 +69,7 @@ async function readMembershipWithRetry(engine: Engine, signal: AbortSignal): Pro
 /** How long Docker may stay busy with the previous key. */
 const BUSY_TIMEOUT_MS = 20_000
 const RETRY_DELAY_MS = 1000
-/** Docker 20.10 aborts every request with the right key if it arrives just after a wrong one. */
+/** Docker 20.10 aborts an unlock request, even with the correct key, if it arrives right after a wrong key. */
 const WRONG_KEY_DELAY_MS = 5000
 
 /** Tracks Docker's response, which may arrive long after the key was accepted. */
@@ -116,7 +116,7 @@ export async function sendKey(
   }
 }
 
-/** These errors mean that Docker's swarm component was stopping or starting. No other is worth retrying. */
+/** True if Docker's swarm component was stopping or starting. Only these errors are retried. */
 const isBusy = (error: unknown): boolean =>
   error instanceof AppError &&
   (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
@@ -163,7 +163,7 @@ async function waitUntilUnlocked(engine: Engine, signal: AbortSignal): Promise<v
   }
 }
 
-/** A locked node responds immediately unless it is busy. One that is looking for a leader hangs for many seconds. */
+/** Returns `silent` if Docker does not respond, which usually means that it is unlocked and looking for a leader. */
 async function readLockState(engine: Engine, signal: AbortSignal): Promise<'locked' | 'open' | 'silent'> {
   const limit = AbortSignal.timeout(POLL_TIMEOUT_MS)
   try {

@@ -75,7 +75,7 @@ function describePause(context: NodeContext): Consequence[] {
   ]
 }
 
-/** @param together ids of other nodes drained at the same time. All get the same warning, which names them all. */
+/** @param together IDs of other nodes drained at the same time, which the warning also lists */
 export function describeLastActiveNodes(
   { node, nodes }: Pick<NodeContext, 'node' | 'nodes'>,
   together: ReadonlySet<string> = new Set(),

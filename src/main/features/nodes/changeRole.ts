@@ -130,7 +130,7 @@ async function writeRole(
 
 const roleOf = ({ Spec: { Role } }: RawNode): SwarmNode['role'] => (Role === 'manager' ? 'manager' : 'worker')
 
-/** Maps SwarmKit's own refusals to the errors that Swarmdeck's checks use. */
+/** Converts SwarmKit's role change errors to the same codes that Swarmdeck's own checks use. */
 function toRoleError(error: unknown, operation: string): unknown {
   if (!(error instanceof AppError)) return error
   const text = `${error.message} ${JSON.stringify(error.details?.['engine'] ?? '')} ${getDockerMessage(error.cause)}`

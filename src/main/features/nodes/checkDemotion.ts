@@ -1,5 +1,5 @@
-// Before the leader is demoted, checks that the remaining managers know each other. The leader cannot tell,
-// so each manager is queried directly.
+// Before the leader is demoted, checks that the remaining managers can elect a new one. Each manager is queried
+// directly, because the leader cannot detect a manager that has lost its peer list.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -87,7 +87,7 @@ test('lists the task count and eligible nodes of each service', () => {
 test('cannot place a task if no other ready node meets its constraints', () => {
   const context = webWithTemplate({ Placement: { Constraints: ['node.hostname==node3'] } })
   expect(previewLines(context)[0]).toBe(
-    'web has no other node for its task. No other node that is ready and active meets node.hostname==node3.',
+    'web has no other node for its task. No other available node satisfies the placement constraints: node.hostname==node3.',
   )
   expect(drain(context).places?.[0]).toMatchObject({ fate: 'nowhere', to: [] })
 })

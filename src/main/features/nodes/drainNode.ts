@@ -83,7 +83,7 @@ export async function drainNode(
   }
 }
 
-/** For an operation that pauses a node before it drains it. @param node as it was before the operation */
+/** Reactivates a node that was paused for a drain if Swarmdeck quits first. @param node its state before the operation */
 export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers' | 'revertOnQuit'> {
   const { id, hostname, availability } = node
   if (availability !== 'active') return {}
@@ -109,7 +109,7 @@ export interface NodeOperationStatus {
   summary: string
   /** The leave request could not be sent to the node. */
   leaveSkipped?: boolean
-  /** Its address now belongs to another server, or the server rejoined as a new node. */
+  /** The node's address now belongs to another server, or the server rejoined as a new node. */
   replaced?: boolean
   /** The node was demoted and is still in the swarm. */
   demoted?: boolean
@@ -203,7 +203,7 @@ export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status
   }
 }
 
-/** It is not a failure if someone else removed the node or changed its availability. Rethrows other errors. */
+/** Returns `superseded` if someone else removed the node or changed its availability. Rethrows other errors. */
 function toSupersededOutcome(error: unknown, { hostname }: SwarmNode, status: NodeOperationStatus): Outcome {
   if (!(error instanceof AppError)) throw error
   if (error.code !== 'engine.notFound' && error.code !== 'engine.conflict') throw error

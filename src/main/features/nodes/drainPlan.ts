@@ -32,7 +32,7 @@ export interface DrainContext {
 /** One service with tasks on the node. */
 export interface ServiceMove {
   readonly service: Service
-  /** Number of its tasks on the node. */
+  /** Number of the service's tasks on the node. */
   readonly tasks: number
   /**
    * `moves`: replacements start on other nodes, capacity permitting. `ends`: there are no replacements, because
@@ -116,7 +116,7 @@ export function* buildPlacementIndex(
   return { loads, tasks, runsOn, suitable }
 }
 
-/** Checks the node as if it were empty, so only permanent obstacles and oversized tasks count. */
+/** Whether the service could run on the node if the node had no other tasks. */
 const isSuitable = (node: SwarmNode, service: Service): boolean =>
   findPlacementFailure(node, service) === null
 
@@ -317,7 +317,7 @@ function explainNoPlacement(refused: readonly PlacementFailure[], constraints: r
   const available = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (available.length === 0) return 'No other node is ready and active.'
   if (available.every(({ obstacle }) => obstacle === 'constraints')) {
-    return `No other node that is ready and active meets ${formatList(constraints)}.`
+    return `No other available node satisfies the placement constraints: ${formatList(constraints)}.`
   }
   const clauses = available.filter(({ obstacle }) => obstacle !== 'constraints').map(({ why }) => why)
   return `${(clauses.length > 3 ? [...clauses.slice(0, 2), 'the other nodes are also unsuitable'] : clauses).join('; ')}.`

@@ -163,7 +163,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
   if (ports.length > 0 && outcome !== 'fewer' && !causes.some(({ kind }) => kind === 'hostPort')) {
     addCause(
       'hostPort',
-      `It publishes ${formatList(ports)} in host mode, so only on ${host}.`,
+      `It publishes ${formatList(ports)} in host mode, so it is reachable only through ${host}.`,
       `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode, so that every node accepts requests.`,
     )
   }

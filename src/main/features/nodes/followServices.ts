@@ -30,7 +30,7 @@ export function followServices(
           return { ...status, log, progress: progress(), detail: `${service.name}: ${status.detail}` }
         }
       }
-      // Each service has its own deadline.
+      // No overall timeout is needed, because each service has its own.
       if (waiting.length > 0)
         return {
           state: 'running',

@@ -50,18 +50,22 @@ export function labelsPreview(
       return consequence(
         'bad',
         `${service.name} leaves this node: ${pluralize(taskCount, 'task')} ${taskCount === 1 ? 'stops' : 'stop'}.`,
-        `${node.hostname} no longer meets ${rules}.`,
+        `${node.hostname} will no longer satisfy the placement constraints: ${rules}.`,
       )
     }
     if (matchedBefore && !matchesAfter)
       return consequence('warn', `${service.name} can no longer run there.`, `It requires ${rules}.`)
     if (!matchedBefore && matchesAfter) {
       return service.mode.kind === 'global'
-        ? consequence('busy', `${service.name} starts a task there.`, `${node.hostname} now meets ${rules}.`)
+        ? consequence(
+            'busy',
+            `${service.name} starts a task there.`,
+            `${node.hostname} will satisfy the placement constraints: ${rules}.`,
+          )
         : consequence(
             'ok',
             `${service.name} can now run there.`,
-            `${node.hostname} now meets ${rules}. Existing tasks do not move.`,
+            `${node.hostname} will satisfy the placement constraints: ${rules}. Existing tasks do not move.`,
           )
     }
     return consequence(

@@ -236,7 +236,7 @@ function dataFindings(
       : [
           finding(
             'idle',
-            `Replicas on ${host} leave their own volumes behind.`,
+            `The local volumes of replicas on ${host} become unavailable.`,
             `${others}: ${data.filter(({ only }) => !only).length === 1 ? 'it runs' : 'they run'} on other nodes too, each with its own volume.`,
           ),
         ]),

@@ -10,9 +10,9 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
-/** Consumers rebuild their result on every yield, so the next yield waits this many times as long as that took. */
+/** Throttles updates: the pause after a yield is this multiple of the time the consumer took to process it. */
 const YIELD_PAUSE_FACTOR = 5
-/** A hung share blocks Docker. The node's shares are checked this long before the timeout, so that the error can name it. */
+/** How long before the timeout to check for a hung network share, so that the error can name it as the cause. */
 const SHARE_CHECK_LEAD_MS = 10_000
 
 export interface NodeQuery<T> {

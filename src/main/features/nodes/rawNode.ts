@@ -31,7 +31,7 @@ const rawNode = z.looseObject({
 export type RawNode = z.infer<typeof rawNode>
 export type RawNodeSpec = RawNode['Spec']
 
-/** How long to keep retrying while Docker times out, which it does after 20 s per attempt. */
+/** Total time to retry an update when Docker times out (20 s per attempt). */
 const UPDATE_TIMEOUT_MS = 120_000
 const MAX_ATTEMPTS = 6
 

@@ -19,7 +19,7 @@ export const isDifferentNode = ({ code, details }: AppError): boolean =>
   (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
 
 const CONNECT_TIMEOUT_MS = 8000
-/** A down node is usually offline. If it is only isolated from the managers, it responds immediately. */
+/** Shorter, because a down node is usually offline. One that has only lost contact with the managers responds quickly. */
 const DOWN_NODE_TIMEOUT_MS = 4000
 const RETRY_DELAY_MS = 500
 
@@ -50,8 +50,8 @@ export async function checkReachability(
 }
 
 /**
- * A node that the managers report as down may still be running, with only its route to them blocked. It will be
- * forced to leave, so it must first confirm its node id.
+ * Like `checkReachability`, but verifies the ID of a node that is reported as down. Such a node is forced to
+ * leave, so the request must not go to another server at the same address.
  */
 export async function checkReachabilityForLeave(
   tools: Pick<ActionTools, 'nodeHost'>,

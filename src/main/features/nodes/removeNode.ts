@@ -70,7 +70,7 @@ export async function removeNode(
 const describeStatus = ({ summary, demoted }: NodeOperationStatus): string =>
   demoted === true ? `${summary}; it was demoted to worker` : summary
 
-/** It is not a failure if someone else removes the node first. */
+/** Ends the step as `superseded` instead of failing if someone else has already removed the node. */
 const tolerateRemovedNode = (step: Step, hostname: string, status: NodeOperationStatus): Step => ({
   ...step,
   async *run(tools, signal) {

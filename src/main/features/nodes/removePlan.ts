@@ -52,7 +52,7 @@ export function planRemoval(
       },
     )
   }
-  // A node that has the role but never joined the managers does not need to be demoted.
+  // A promoted node that never became a Raft member does not need to be demoted.
   const isManager = node.manager !== null
   if (isManager) guardQuorum(`Removing ${hostname}`, simulateDemotion(nodes.values(), node.id), force)
   const isReached = reachability?.kind === 'reached'
@@ -81,7 +81,7 @@ export function planRemoval(
   }
 }
 
-/** A server that left and rejoined has two entries. The old one is down. */
+/** Whether another node has the same hostname or address, which happens when a server leaves and rejoins. */
 function hasDuplicate(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
   const address = getNodeAddress(node)
   return [...nodes].some(

@@ -106,7 +106,7 @@ function describeLeave(
   }
 }
 
-/** Omits identity errors, because a locked node does not report its id and may well be the right one. */
+/** Omits "different server" errors, which may be false because a locked node does not report its ID. */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
   reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
     ? `${reachability.error.message} `

@@ -65,7 +65,7 @@ export function drainStep(
 
 /** A manager takes a few seconds to notice its demotion, and a lost connection may recover. */
 const LEAVE_TIMEOUT_MS = 60_000
-/** For a node that was down from the start, but was directly reachable a moment ago. */
+/** Shorter timeout for a node that the managers report as down but Swarmdeck can still reach. */
 const DOWN_NODE_LEAVE_TIMEOUT_MS = 30_000
 const RETRY_DELAY_MS = 1000
 

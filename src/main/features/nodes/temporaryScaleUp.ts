@@ -61,7 +61,7 @@ export function createTemporaryScaleUp(
   async function scaleUp(engine: Engine, each: ScaleUp, signal: AbortSignal): Promise<boolean> {
     const isRetry = scaledUp.has(each.id)
     scaledUp.set(each.id, each)
-    // Record it before sending the request, in case the process is killed in between.
+    // Journal the change before sending the request, so that it can be reverted after a crash.
     journal.note(each)
     try {
       const wasApplied = await scaleIfUnchanged(engine, each.id, each.from, each.to, isRetry, signal)

@@ -131,7 +131,7 @@ export function mergeLabels(node: RawNode, { labels, from }: LabelsAction): Labe
   return merged
 }
 
-/** A label can have the name of an inherited property, such as `constructor`. */
+/** Reads own properties only, because a label may be named `constructor` or similar. */
 const valueOf = (labels: Labels, key: string): string | undefined =>
   Object.hasOwn(labels, key) ? labels[key] : undefined
 

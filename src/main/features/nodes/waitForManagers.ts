@@ -105,7 +105,7 @@ async function readUnsettled(
   return unsettled(nodes, now)
 }
 
-/** A node that is being promoted has the role before it has a manager status. */
+/** Also matches a node that is still being promoted, which has the manager role but no manager status yet. */
 const isRecentlyUpdatedManager = (
   { role, manager, updatedAt }: SwarmNode,
   now: number,

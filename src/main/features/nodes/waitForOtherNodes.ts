@@ -1,11 +1,11 @@
-// When nodes are drained together, none may release its tasks while another would still accept them.
+// When several nodes are drained together, waits until all are paused, so that tasks do not move between them.
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Each node is paused by its own action, in turn. An action can be refused, so the wait is limited. */
+/** Limits the wait, because each node is paused by a separate action that may be rejected. */
 const PROGRESS_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500
 

@@ -1,4 +1,4 @@
-// Extracts passwords and passphrases from a draft and stores them encrypted. Only connections read them back.
+// Extracts passwords and passphrases from a setup draft and stores them encrypted. They are only read back to connect.
 import { isDeepStrictEqual } from 'node:util'
 import { SUDO_HOP, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
@@ -82,7 +82,7 @@ export async function saveSecret(
   choices: SetupChoices,
   { machineId, hop, secret }: SplitChoices['secrets'][number],
 ): Promise<void> {
-  // A per-server secret restored from an earlier run would take precedence over this newer one.
+  // Delete per-server secrets, which would otherwise override the new shared secret.
   if (machineId === null) {
     for (const machine of choices.machines)
       if (machine.way.kind === 'shared') secrets.forget(owners.setup(id, machine.id), hop)
@@ -106,7 +106,7 @@ export function secretsOf(
   }
 }
 
-/** Covers only passwords. Whether a key needs a passphrase is not known until the key is used. */
+/** Lists servers with a missing password. Missing key passphrases cannot be detected until the key is used. */
 export function machinesWithoutSecret(secrets: Secrets, id: string, choices: SetupChoices): string[] {
   return choices.machines
     .filter((machine) => {

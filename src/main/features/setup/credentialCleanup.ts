@@ -1,5 +1,5 @@
-// A finished setup stores no passwords or passphrases, because the saved connection and the node connections
-// have their own copies. The setup copies them back if it needs the servers again.
+// Deletes a setup's passwords and passphrases when it finishes, since the saved connections have their own copies.
+// They are copied back if the setup is rerun or undone.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'

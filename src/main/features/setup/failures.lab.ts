@@ -114,7 +114,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
   }, 900_000)
 
   it('forces a new cluster and continues if the second manager loses its swarm state', async () => {
-    // This would fail on a locked manager, so autolock is enabled only after all nodes have joined.
+    // Recovery would fail on a locked manager, which is why autolock is enabled only after all nodes have joined.
     const id = await labDraft(swarmdeck, lab, nodes, 3, autolock)
     await runUntil(id, 'Join node2')
     // Docker has received the request, so the join continues without Swarmdeck.

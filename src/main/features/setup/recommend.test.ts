@@ -130,7 +130,7 @@ describe('recommendAddresses', () => {
   })
 
   describe('on common cloud providers', () => {
-    /** A droplet's anchor IP is on its public interface and is unreachable from other servers. */
+    /** A DigitalOcean droplet. Its anchor IP is on the public interface, but other servers cannot reach it. */
     const droplet = (id: string, publicAddress: string, anchor: string, privateAddress: string) => {
       const { addresses } = machine(id, publicAddress, privateAddress)
       return {

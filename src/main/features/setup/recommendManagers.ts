@@ -95,6 +95,6 @@ function compareCandidates(a: Candidate, b: Candidate): number {
   )
 }
 
-/** Two classes per doubling, so that small differences between similar servers are ignored. */
+/** Buckets sizes on a log scale, so that small differences between similar servers are ignored. */
 const sizeClass = (bytes: number | null): number =>
   bytes === null || bytes <= 0 ? 0 : Math.round(2 * Math.log2(bytes))

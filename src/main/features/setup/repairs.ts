@@ -1,4 +1,4 @@
-// Derives from the findings the fixes that a run can apply before servers join.
+// Turns check findings into fixes that the setup can apply before servers join.
 import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
 
 /** Remedies are usually alternatives, so only the first is offered. Blocked ports need all of their remedies. */

@@ -190,7 +190,7 @@ function withoutDuplicateAddresses(machines: readonly Machine[]): readonly Machi
   }
   return machines.map((machine) => {
     const unique = machine.addresses.filter(({ address }) => owners.get(address) === 1)
-    // Keep them if the server has no other address, so that the conflict is reported.
+    // Keep the duplicates if the server has no other address, so that the conflict is reported.
     return unique.length === 0 ? machine : { ...machine, addresses: unique }
   })
 }
@@ -208,14 +208,14 @@ function selectIpFamily(machines: readonly Machine[], fixed: readonly string[]):
   return machines
 }
 
-/** Scores an address by the prefixes it shares with all fixed addresses, so that one outlier cannot decide. */
+/** Scores an address by how many network prefixes it shares with the addresses that are already advertised. */
 function createProximityScore(fixed: readonly string[]): (address: string) => number {
   const counts = new Map<string, number>()
   for (const network of fixed.flatMap(networksOf)) counts.set(network, (counts.get(network) ?? 0) + 1)
   return (address) => networksOf(address).reduce((sum, network) => sum + (counts.get(network) ?? 0), 0)
 }
 
-/** Matches addresses on the network that all servers share, preferably a private one. Without one, matches all. */
+/** Returns a filter for addresses on the servers' common network, preferring a private one. Accepts all if there is none. */
 function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [

@@ -44,7 +44,7 @@ const allScenarios = steps.flatMap(([step, machine]) =>
     (['kill', 'cut'] as const).map((how): Scenario => ({ step, machine, how, when })),
   ),
 )
-/** Only the cases that `failures.lab.ts` lacks. Each takes half a minute, mostly spent waiting for timeouts. */
+/** Scenarios that `failures.lab.ts` does not cover. Each takes about 30 s, mostly waiting for timeouts. */
 const defaultScenarios: readonly Scenario[] = [
   { step: 'Create the swarm', machine: 'node1', how: 'cut', when: 'amid' },
   // The setup must fall back to another manager.

@@ -15,7 +15,7 @@ import type { SetupState } from './setupState.ts'
 export class SetupChecks {
   readonly hosts: MachineHosts
   readonly checker: MachineChecker
-  /** IDs of the repairs made since their server was last checked. They are not repeated. */
+  /** IDs of the fixes applied since their server's last check, so that they are not applied twice. */
   readonly repaired = new Set<string>()
   readonly #deps: SetupDeps
   readonly #state: SetupState

@@ -1,4 +1,4 @@
-// The saved connection of a new swarm.
+// Saves the connection for a new swarm, and removes it if the setup is undone.
 import { endpointWithSecrets } from './choiceSecrets.ts'
 import type { RunSpec } from './setupDocument.ts'
 import { findUnusedName, type SetupDeps } from './setupDeps.ts'

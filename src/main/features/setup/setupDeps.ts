@@ -39,7 +39,7 @@ export interface SetupDeps {
   readonly gossipMs?: number
   /** Distinguishes this process from others that use the same database. */
   readonly processId: string
-  /** Maps the endpoint keys of servers that other setups are running on to the names of those setups. */
+  /** Returns the servers that other running setups are using, as a map from endpoint key to setup name. */
   readonly busyEndpoints: (except: string) => ReadonlyMap<string, string>
 }
 

@@ -1,4 +1,4 @@
-// One setup as the wizard reads and edits it.
+// Provides the operations that the wizard uses to read and edit one setup.
 import { AppError } from '../../../shared/errors.ts'
 import {
   machineEndpoint,

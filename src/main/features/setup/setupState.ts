@@ -9,7 +9,7 @@ import type { SetupDeps } from './setupDeps.ts'
 
 export class SetupState {
   readonly id: string
-  /** Only for a run in this process. `stateOf` also covers other processes. */
+  /** True only if this process is running the setup. Use `stateOf` to include other processes. */
   isRunning = false
   isClosed = false
   readonly #deps: SetupDeps

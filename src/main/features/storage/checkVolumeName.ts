@@ -36,7 +36,7 @@ export async function checkVolumeName(
         return existing === null ? [] : [{ hostname, isCopied, there: existing }]
       } catch (error) {
         signal.throwIfAborted()
-        // Treat a node that has just dropped out like one that was unreachable from the start.
+        // Ignore a node that has just become unreachable, unless data must be copied on it.
         if (isCopied || !(error instanceof AppError || deadline.aborted)) throw error
         return []
       }

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 /** Chosen so that they do not collide with the exit codes of cp or the shell. */
 const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
-/** `check` only tests that the copy can work. `copy` does not verify, because the source is still being written to. */
+/** `check` is a dry run. `verify` copies and compares checksums. `copy` skips the comparison, for a source that is still in use. */
 export type CopyMode = 'check' | 'copy' | 'verify'
 
 /** Takes the old volume’s folder, the new one’s, a unique file name, and the mode. */
@@ -42,7 +42,7 @@ const script = [
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
-  // Copying "." also copies its owner and mode, which would take a shared folder away from its users.
+  // Copy "." only into an empty target, because that also overwrites the target folder's owner and mode.
   'if [ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]; then cp -a . "$to/"',
   `else find . -mindepth 1 -maxdepth 1 -exec sh -c 'cp -a "$@" "$0/"' "$to" {} +; fi || exit 1`,
   'sync',

@@ -87,7 +87,7 @@ function findDifferences(
   return [...new Set(differs)]
 }
 
-/** Keyed by volume. An error that names no volume is attributed to the service's volume if it has only one. */
+/** Returns mount failures by volume name. If an error names no volume, it is assigned to the service's only volume. */
 export function findMountFailures(
   mounts: ServiceMounts,
   { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,

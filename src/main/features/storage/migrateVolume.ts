@@ -107,7 +107,7 @@ function copyNotChosen({ volume, name }: MigrateAction, { services }: MigrationP
 
 const MAX_PARALLEL_TESTS = 8
 
-/** Finds a wrong path, a refused login or a name conflict while the services still run. */
+/** Tests the new volume before any service is stopped, to catch a wrong path, bad credentials or conflicting files. */
 function testTargetStep(
   { newVolume: request, usage: context, copies, services }: MigrationPlan,
   { volume, image: chosen = '', createFolder = false }: MigrateAction,
@@ -130,7 +130,7 @@ function testTargetStep(
       const test = async ({ id }: NodeRef) =>
         checkShareTarget(await tools.nodeHost(id, signal), target, signal)
       try {
-        // One node goes first, because it may have to create the folder.
+        // Test one node before the others, because it may have to create the folder.
         const { created } = await test(first)
         await forEachLimited(others, MAX_PARALLEL_TESTS, async (node) => void (await test(node)))
         for (const { node } of copies) {
@@ -140,7 +140,7 @@ function testTargetStep(
         return { state: 'done', detail: created ? 'Created the folder' : 'It can be mounted' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
-        // The service's own image may have no shell, which says nothing about the share.
+        // Skip the test if it failed for an unrelated reason, such as the service's image having no shell.
         const isInconclusive =
           error instanceof AppError && !['volume.mountFailed', 'timeout'].includes(error.code)
         if (chosen !== '' || createFolder || !isInconclusive) throw error
@@ -152,7 +152,7 @@ function testTargetStep(
 
 const POLL_INTERVAL_MS = 500
 
-/** A container can still write during its stop grace period, after its service has reached 0 replicas. */
+/** Waits for containers to exit. They can still write during their stop grace period, even at 0 replicas. */
 async function waitForExit(
   { usage: context, stops }: MigrationPlan,
   volume: string,
@@ -176,7 +176,7 @@ async function waitForExit(
   }
 }
 
-/** A service that was moved while stopped has not yet shown that it works with the new volume. */
+/** Verifies that a service that was migrated while stopped starts with the new volume. */
 const checkServiceStep = ({ id, name }: StoppedService): Step => ({
   title: `Check ${name}`,
   async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
@@ -236,7 +236,7 @@ function copySteps(
 
   async function removeCreated(): Promise<void> {
     const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
-    // A volume that cannot be removed now is reported when its name is used again.
+    // Ignore failures. A leftover volume is reported as a name conflict on the next attempt.
     await Promise.allSettled(
       createdOn.map(async ({ id }) =>
         removeVolume(await (await tools.nodeHost(id, timeout)).engine(timeout), to.name, true, timeout),

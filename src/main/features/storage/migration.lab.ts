@@ -1,4 +1,4 @@
-// Migrations of a stack's volume on a real swarm. The service has no constraint, so only Swarmdeck keeps it with its data.
+// Migrates a stack's volume on a real swarm. The service has no placement constraint, so Swarmdeck must pin it.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'

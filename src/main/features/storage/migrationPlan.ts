@@ -40,7 +40,7 @@ export interface MigrationPlan {
   readonly inPlace: readonly VolumeInstance[]
   /** Replicated services that are stopped for the copy, with their replicas. */
   readonly stops: readonly StoppedService[]
-  /** Replicated services that keep running, and must be held on the nodes that have their data. */
+  /** Replicated services that keep running and must be pinned to the nodes that have their data. */
   readonly holds: readonly StoppedService[]
   /** Services that keep running during the copy. */
   readonly keepRunning: readonly string[]
@@ -124,7 +124,7 @@ export async function planMigration(
   return { usage, newVolume, services, isShare, copies, inPlace, stops, holds, keepRunning }
 }
 
-/** A service whose data is on a node that cannot be reached would continue with an empty volume. */
+/** Throws if the volume is in use on an unreachable node, because the service would end up with an empty volume. */
 function assertDataReachable(
   { volume, copyFrom }: MigrateAction,
   { services, unreachable: unreached }: VolumeUsage,

@@ -187,7 +187,7 @@ function describeCopies(
   ]
 }
 
-/** Copying back is not possible while the old volume exists, because a copy needs a new volume. */
+/** Explains how to undo the migration. Data cannot be copied back, because the copy target must be a new volume. */
 function describeUndo(
   { usage: { instances }, inPlace }: MigrationPlan,
   { volume, name }: MigrateAction,

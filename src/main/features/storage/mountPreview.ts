@@ -120,7 +120,7 @@ export async function previewUnmount(action: UnmountAction, context: ActionConte
     typedName: null,
     note: 'You can undo this by rolling back the service.',
   }
-  // Roll back would not restore the file, so the dialog does not offer to change it.
+  // Hide the option to update the stack file, because rolling back the service would not revert the file.
   const { stackFile: _, ...preview } = await tools.stackFile.preview(
     context,
     action,

@@ -39,9 +39,9 @@ const isPlain = ({ driver, options }: VolumeSpec): boolean =>
   driver === 'local' && Object.keys(options).length === 0
 
 /**
- * Labels the volume as a stack deploy would, so that the next deploy restarts nothing. Every declared volume gets
- * the stack's label. Only a plain volume can be external instead.
- * @param replaces the name of the volume that it replaces
+ * Adds the stack label that `docker stack deploy` would add, so that the next deploy does not restart the service.
+ * A local volume without options or labels is treated as external, unless it replaces a volume that the stack owned.
+ * @param replaces the name of the volume being replaced
  */
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {
   const stack = stackOf(labelMap.parse(spec['Labels']))

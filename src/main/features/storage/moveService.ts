@@ -20,7 +20,7 @@ export interface VolumeMove {
   readonly to: VolumeSpec
   /** Replaces the service's placement constraints, if the new volume is on another node. */
   readonly constraints?: readonly string[]
-  /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
+  /** IDs of the nodes that have the new volume. Defaults to the nodes that satisfy `constraints`. */
   readonly nodeIds?: readonly string[]
 }
 
@@ -41,7 +41,7 @@ export function moveServiceStep(
     title: `Move ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let kept: StackFileResult = { warnings: [] }
-      // These survive a retry after a lost response.
+      // Declared outside the request so that retries reuse them.
       let saveFile: Awaited<ReturnType<PrepareFileSave>> | undefined
       let originalSpec: RawSpec | undefined
       try {
@@ -61,7 +61,7 @@ export function moveServiceStep(
       }
       let result: FollowStatus | null = null
       try {
-        // A job may take hours, or need a service that is stopped until all services are moved.
+        // Do not wait for jobs. They can take hours, or depend on a service that is still stopped.
         result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
       } finally {
         kept.onEnd?.(
@@ -69,7 +69,7 @@ export function moveServiceStep(
           result?.detail ?? 'Swarmdeck stopped watching before it finished',
         )
       }
-      // Even if the update is unfinished, the spec already references the new volume.
+      // Update the backup rules unless the service rolled back, because its spec now references the new volume.
       const changed =
         result?.state === 'rolledBack'
           ? []
@@ -139,7 +139,7 @@ export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove):
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
   const moved = (container.Mounts ?? []).map((each) => {
     if (each.Type !== 'volume' || each.Source !== from) return each
-    // The same volume on another node is mounted as before.
+    // Keep the mount unchanged if only the node changes.
     if (to.name === from && isPlain && (each.VolumeOptions?.['DriverConfig'] ?? null) === null) return each
     const { DriverConfig: _, Labels: __, ...kept } = each.VolumeOptions ?? {}
     const options = {

@@ -23,7 +23,7 @@ const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec
   },
 })
 
-/** Records a pin to `dataNodes` in place of any earlier one. @returns the spec with it, for the caller to send */
+/** Journals a pin to `dataNodes`, replacing any previous pin. Returns the pinned spec without applying it. */
 export function addPin(
   { ID: id, Spec: spec }: RawService,
   dataNodes: readonly string[],
@@ -55,7 +55,7 @@ export async function pinService(
 ): Promise<void> {
   const apply = (service: RawService): RawSpec => addPin(service, dataNodes, nodes, journal)
   const current = await readService(engine, id, signal)
-  // An update without a change would still overwrite the spec that a rollback returns to.
+  // Skip no-op updates, which would overwrite the previous spec that a rollback uses.
   if (apply(current) !== current.Spec) await changeService(engine, id, { apply }, signal)
 }
 
@@ -94,7 +94,7 @@ export type PinStatus =
 
 const MAX_FAILED_TASKS = 3
 
-/** Whether the service runs on the nodes of its pin. */
+/** Checks whether the service is running on the nodes that it is pinned to. */
 export async function checkPin(
   engine: Engine,
   pin: Pin,
@@ -115,7 +115,7 @@ export async function checkPin(
   if (update === 'updating' || update === 'rollback_started')
     return { state: 'waiting', reason: 'its update is still running' }
 
-  // New constraints that exclude a node are a deliberate move, such as a restore on another node.
+  // Ignore pinned nodes that the constraints now exclude. The service was moved on purpose, such as by a restore.
   const expected = pin.nodes.filter((id) => {
     const node = nodes.get(id)
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
@@ -126,7 +126,7 @@ export async function checkPin(
   if (expected.length > 0 && strays.length > 0)
     return { state: 'elsewhere', nodes: [...new Set(strays.map(({ nodeId }) => nodeId))] }
 
-  // The end of an update changes UpdatedAt again, after its tasks were created.
+  // Prefer the update's start time, because UpdatedAt changes again when the update finishes.
   const changedAt = Date.parse(service.UpdateStatus?.StartedAt ?? textOf(service['UpdatedAt']))
   const recent = tasks.filter(({ createdMs }) => createdMs >= changedAt)
   const isScheduled = wanted.every(({ nodeId, error }) => nodeId !== '' || error !== '')
@@ -141,7 +141,7 @@ export async function checkPin(
   if (isOnAllNodes('running')) return { state: 'running' }
   const failed = recent.filter(({ state }) => state === 'failed' || state === 'rejected')
   if (failed.length >= MAX_FAILED_TASKS || (failed.length > 0 && wanted.length === 0))
-    return { state: 'blocked', reason: 'its tasks fail' }
+    return { state: 'blocked', reason: 'its tasks are failing' }
   if (isOnAllNodes('running', 'starting')) return { state: 'starting' }
   const [obstacle] = expected.flatMap((id) => describeObstacle(nodes.get(id)) ?? [])
   if (obstacle !== undefined) return { state: 'blocked', reason: obstacle }

@@ -136,7 +136,7 @@ export async function listNodeVolumes(
     clusterId: each.ClusterVolume?.ID ?? null,
     labels: each.Labels,
     mountpoint: each.Mountpoint,
-    // Some engines report the time at which the mounted share's folder last changed.
+    // Omit the creation time of a mounted share, because some Docker versions report its modification time instead.
     createdAt: isShare(each) && users.has(each.Name) ? null : (each.CreatedAt ?? null),
     sizeBytes: sizeOf.get(each.Name) ?? null,
     users: users.get(each.Name) ?? [],

@@ -16,7 +16,7 @@ export interface ReadVolumesDeps {
   readonly engine: Engine
   readonly state: ClusterState
   readonly tools: Pick<ActionTools, 'nodeHost'>
-  /** Saves listing the services again if the caller has just done so. */
+  /** Pass already loaded mounts to avoid listing the services again. */
   readonly mounts?: ServiceMounts
 }
 

@@ -1,4 +1,4 @@
-// Saved network shares. Their passwords are encrypted separately, and leave the main process only in a mount.
+// Stores network share profiles. Passwords are encrypted separately and are only ever sent to Docker, as mount options.
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'

@@ -1,5 +1,5 @@
-// Tries a share on one node with short-lived containers. If the server reports that the path does not exist, it finds out
-// whether only a folder is missing, or whether the path is an NFS 3 path.
+// Test-mounts a network share on one node using temporary containers. If the path is not found, checks whether
+// a subfolder is missing or the path is exported only over NFS 3.
 import { AppError } from '../../../shared/errors.ts'
 import type { ShareFix } from '../../../shared/model/share.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -50,7 +50,7 @@ export async function checkShareTarget(
   const mountError = (cause: string, extras = {}): AppError =>
     new AppError('volume.mountFailed', `${address} cannot be mounted: ${cause}.`, extras)
   const port = Number(mountOption(options, 'port')) || (kind === 'nfs' ? 2049 : 445)
-  // The kernel would wait minutes for an unresponsive server.
+  // Check the port first, because mounting from an unresponsive server blocks for minutes.
   if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isUnresponsive(run, options, port)))
     throw mountError(`${serverOf(options)} is not responding on port ${port}`)
   const mounted = await run(options, 'true')
@@ -72,7 +72,7 @@ export async function checkShareTarget(
   return { created: true }
 }
 
-/** For a path that the server does not know. Changes nothing. Null if neither another version nor a parent folder works. */
+/** Suggests a fix for a path that was not found: create the folder or use NFS 3. Read-only. Null if neither helps. */
 export async function findShareFix(run: RunScript, options: Options): Promise<ShareFix | null> {
   const isNfs = volumeKind('local', options) === 'nfs'
   const isNfs4 =
@@ -100,7 +100,7 @@ export const describeShareFix = (fix: ShareFix): string =>
     ? `the folder “${fix.folder}” does not exist in ${fix.parent}`
     : 'the server exports this path for NFS version 3 only; version 4 paths start at its root export (fsid=0)'
 
-/** Above its exports, an NFS 4 server shows read-only placeholder folders, in which nothing can be created. */
+/** Succeeds if the folder is missing and its parent is writable. The parents of NFS 4 exports are read-only. */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
 
@@ -127,13 +127,13 @@ const serverOf = (options: Options): string =>
   mountOption(options, 'addr') ?? /^(?:\/\/)?([^/:]*)/.exec(options['device'] ?? '')?.[1] ?? ''
 
 async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
-  // Only a container that fails returns its output.
+  // Always exit with 1, because output is captured only from failed containers.
   const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
   const portResult = parsePortOutput('output' in result ? result.output : '')
   return portResult.kind === 'closed' && portResult.outcome === 'silent'
 }
 
-/** The volume is anonymous, so it is removed with its container. */
+/** Runs scripts in a temporary container. The share is an anonymous volume, so it is removed with the container. */
 export const containerRunner =
   (host: Host, { image, logins }: Omit<ShareTarget, 'options'>, signal: AbortSignal): RunScript =>
   async (options, script) => {

@@ -16,7 +16,7 @@ export interface ShareWatchDeps {
 }
 
 interface NodeRecord {
-  /** The tasks with volumes at the last check. A node without shares is checked again only when they change. */
+  /** IDs of the tasks with volumes at the last check. A node without shares is rechecked only when this changes. */
   readonly tasks: string
   readonly shares: readonly NodeShare[]
   readonly round: number

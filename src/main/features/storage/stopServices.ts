@@ -1,4 +1,4 @@
-// All code that temporarily stops a service uses these steps, so that it restarts on the nodes with its data.
+// Steps that temporarily stop a service and restart it on the nodes that have its data.
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -28,12 +28,12 @@ export interface StoppedService {
   readonly name: string
   /** The replica count before the stop. */
   readonly replicas: number
-  /** Its data is about to be copied to its nodes' disks, so it is pinned even if it has no local data yet. */
+  /** Pin the service even if it has no local data yet, because data is about to be copied to its nodes. */
   readonly gainsLocalData?: boolean
 }
 
 /**
- * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
+ * Scales the service to 0 and pins it in the same update, so it restarts on the nodes with its data whoever starts it.
  * @param journal lets Swarmdeck restart the service after a crash
  */
 export function stopServiceStep(
@@ -63,10 +63,10 @@ export function stopServiceStep(
   }
 }
 
-/** Until the returned function is called, the recovery after a crash does not start these stopped services. */
+/** Prevents crash recovery from restarting these services. Call the returned function to enable it again. */
 export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
   for (const { id, name } of stops) {
-    // Otherwise shutdown would take the removed entry for a service that was started again.
+    // Record 0 replicas first. Otherwise, shutdown would treat the removed entry as a restarted service.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }
@@ -105,7 +105,7 @@ export function pinServiceStep(
   }
 }
 
-/** @returns no nodes if the service has no local data, and null if there is no running state to return to */
+/** Returns the nodes with the service's local data: empty if it has none, or null if the service is not running. */
 async function findDataNodes(
   engine: Engine,
   { ID: id, Spec: spec }: RawService,
@@ -218,7 +218,7 @@ export async function* returnToNode(
 }
 
 function notStarted(pin: Pin, reason: string, tools: StepTools): AppError {
-  const message = `${pin.name} is not running again: ${reason}.`
+  const message = `${pin.name} failed to restart: ${reason}.`
   if (pin.constraints.length === 0)
     return new AppError('operation.failed', message, {
       hint: `Open ${pin.name} to see the state of its tasks.`,

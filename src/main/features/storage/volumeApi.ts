@@ -100,7 +100,7 @@ const containerState = z.object({
   State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }),
 })
 
-/** Swarmdeck starts a copy container right after creating it, unless it crashes in between. */
+/** A copy container that has not started within this time was abandoned by a crashed process. */
 const START_GRACE_MS = 3000
 
 /** For a container in the `created` state: true if it failed to start, or if its creator has crashed. */

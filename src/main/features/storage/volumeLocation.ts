@@ -6,7 +6,7 @@ export interface DriverConfig {
   readonly options: Readonly<Record<string, string>>
 }
 
-/** Equal results mean the same files. Returns null if the volume stores its own data, which is deleted with it. */
+/** Returns a normalized location, equal for volumes that point to the same files. Null unless it is a share or bind volume. */
 export function getVolumeLocation({ driver, options }: DriverConfig): string | null {
   const kind = volumeKind(driver, options)
   const address = shareAddress(options)

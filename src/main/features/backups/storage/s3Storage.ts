@@ -16,7 +16,7 @@ const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
 /** The data may be this many times larger than expected. */
 const GROWTH_FACTOR = 4
-/** Another Swarmdeck may still be writing a more recent upload. Cloudflare R2 uses the same limit. */
+/** Younger uploads may still be in progress in another Swarmdeck instance. Matches Cloudflare R2's limit. */
 const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
 
 /** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
@@ -26,7 +26,7 @@ export const choosePartBytes = (expectedBytes: number): number =>
     Math.max(MIN_PART_BYTES, Math.ceil((expectedBytes * GROWTH_FACTOR) / MAX_PARTS / MIB) * MIB),
   )
 
-/** Folders in which an upload ran out of parts. A first backup has no previous size to go by. */
+/** Folders where an upload exceeded the part limit. Later uploads to them use the maximum part size. */
 const oversizedFolders = new Set<string>()
 
 /** Objects are deleted individually, because not every server supports batch deletes. */
@@ -34,7 +34,7 @@ const PARALLEL_DELETES = 8
 
 interface S3Options {
   readonly send: typeof fetch
-  /** Attempts for a request that fails in transit, or that the server is too busy for. */
+  /** Maximum attempts per request after network errors or throttling. */
   readonly maxAttempts: number
   /** The delay before the first retry. Each further delay is four times as long. */
   readonly retryDelayMs?: number
@@ -71,7 +71,7 @@ export function createS3Storage(
     if (deleteMarker !== true) return
     try {
       const versions = (await withRetries(signal, (s3) => s3.listObjectVersions(key))) ?? []
-      // Markers go last: without its marker, a version that cannot be deleted would become current again.
+      // Remove delete markers last. Otherwise a version that cannot be deleted would become visible again.
       const ordered = versions.toSorted(
         (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
       )
@@ -168,7 +168,7 @@ export function createS3Storage(
           if (Key.startsWith(prefix) && Date.now() - Date.parse(Initiated) > ABANDONED_AFTER_MS)
             await client(signal).abortMultipartUpload(Key, UploadId)
       } catch {
-        // Listing uploads needs a permission of its own, which backups do not require.
+        // Ignore errors: listing uploads requires an extra permission that the access key may not have.
       }
     },
   }

@@ -1,4 +1,4 @@
-// Reads the node certificate from a Raft backup, since it may have expired.
+// Reads the node certificate from a Raft backup, so that its expiry can be checked.
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { tarEntries } from './tarEntries.ts'

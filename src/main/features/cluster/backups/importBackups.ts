@@ -27,7 +27,7 @@ const neverAborted = new AbortController().signal
 
 /** Concurrent calls to the returned function share one import. It throws `store.failed`. */
 export function createImporter(folder: string): () => Promise<void> {
-  /** The size and ctime of each invalid archive, so that one that was still being copied is retried. */
+  /** Size and ctime of each invalid archive. An archive is retried if they change, such as when a copy finishes. */
   const invalidArchives = new Map<string, string>()
   let importing: Promise<void> | null = null
 
@@ -40,10 +40,10 @@ export function createImporter(folder: string): () => Promise<void> {
   }
 
   async function importArchive(stem: string): Promise<void> {
-    // A backup that was being written while the folder was listed has its manifest by now.
+    // Check for the manifest again, in case a backup finished after the folder was listed.
     if ((await stat(getManifestPath(folder, stem)).catch(() => null)) !== null) return
     const path = getArchivePath(folder, stem)
-    // Unlike mtime, ctime also changes when the owner does.
+    // Use ctime rather than mtime, so that fixing the file's owner triggers a retry.
     const { size, ctimeMs } = await stat(path).catch(() => ({ size: 0, ctimeMs: 0 }))
     const state = `${size} ${ctimeMs}`
     if (invalidArchives.get(stem) === state) return
@@ -51,7 +51,7 @@ export function createImporter(folder: string): () => Promise<void> {
       const parsed = await buildManifest(path, stem)
       const manifestPath = getManifestPath(folder, parsed.id)
       const partialPath = `${manifestPath}.${randomBytes(3).toString('hex')}${partialSuffix}`
-      // This fails if another account owns the file.
+      // Best effort: chmod fails if another account owns the file.
       await chmod(path, 0o600).catch(() => {})
       await writePrivateFile(partialPath, [manifestBytes(parsed)], neverAborted)
       await rename(partialPath, manifestPath)
@@ -121,7 +121,7 @@ async function readArchiveMetadata(bytes: AsyncIterable<Uint8Array>): Promise<Ar
     node,
     nodeAddress: addressOf(textOf(files.addresses), found.get(files.managers) ?? '', node),
     autolock: isLocked(textOf(files.key)),
-    // The most recent modification time dates the state.
+    // Use the latest file modification time as the backup time.
     at: new Date(newest * 1000).toISOString(),
   }
 }

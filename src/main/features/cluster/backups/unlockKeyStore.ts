@@ -1,5 +1,5 @@
-// Stores unlock keys. A backup made with autolock needs the key that was current at the time, so it keeps a copy
-// when the swarm rotates its key, turns autolock off or is deleted.
+// Stores unlock keys. An autolocked backup can only be restored with the key that was current when it was made, so each
+// backup keeps a copy of that key even if the key is rotated, autolock is turned off or the swarm is deleted.
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import type { Log } from '../../../core/deps.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
@@ -7,7 +7,7 @@ import type { Backups } from './backups.ts'
 
 /** Keys that the user chose to save. They are encrypted like passwords. */
 export interface UnlockKeys {
-  /** The previous key becomes a fallback and stays with its backups. `persistent` means it survives a restart. */
+  /** Keeps the previous key as a fallback and for existing backups. `persistent` is true if the key survives a restart. */
   save(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
   /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
   saveFallback(swarmId: string, key: string): Promise<void>
@@ -69,7 +69,7 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const before = current(swarmId)
         if (before !== key) await copyKeyToBackups(swarmId)
         if (before !== null && before !== key) await saveFallback(swarmId, before)
-        // Without a keychain, this leaves a key saved by the desktop app intact. It may be the only persistent copy.
+        // If no keychain is available, `save` does not overwrite the desktop app's key, which may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },

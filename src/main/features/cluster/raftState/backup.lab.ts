@@ -267,7 +267,7 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     expect(ended.state, formatOperation(ended)).toBe('converged')
     await waitForManager('node2')
     expect((await listBackups())[0]).toMatchObject({ autolock: true })
-    // After some unlocks, Docker would permanently refuse to create a network.
+    // Check for a Docker bug that can permanently break network creation after an unlock.
     await docker('node2', 'network', 'create', '--driver', 'overlay', 'after')
     await docker('node2', 'network', 'rm', 'after')
     expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)

@@ -22,8 +22,8 @@ export interface Job {
 }
 
 /**
- * Longer than Swarmdeck waits for Docker to start before committing. If no commit arrives in this time,
- * Swarmdeck has exited or cannot reach the node.
+ * How long a node waits for a commit before rolling back. It exceeds Swarmdeck's timeout for Docker to start, so
+ * it expires only if Swarmdeck has exited or cannot reach the node.
  */
 export const TRIAL_SECONDS = 300
 

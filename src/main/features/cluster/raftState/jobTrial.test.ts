@@ -1,4 +1,4 @@
-// During a trial, the node rolls a change back unless it is committed, because Swarmdeck may have exited.
+// A node automatically rolls back a change that is not committed in time, in case Swarmdeck has exited.
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'

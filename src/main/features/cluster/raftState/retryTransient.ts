@@ -1,4 +1,4 @@
-// Retries work on a node until the node is reachable again.
+// Retries a request to a node until the node is reachable again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { pause } from '../../../../shared/util/pause.ts'
@@ -6,7 +6,7 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 
 const RETRY_DELAY_MS = 1000
 
-/** For example, a lost connection or a Docker daemon that is still starting. */
+/** True for errors worth retrying, such as a lost connection or a Docker daemon that is still starting. */
 const isTransient = (error: unknown): boolean =>
   error instanceof AppError &&
   error.code !== 'ssh.hostKeyChanged' &&

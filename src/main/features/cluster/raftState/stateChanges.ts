@@ -8,7 +8,7 @@ const installDecryptedKey = String.raw`
   rm -f "$dir/new.key"
   ! command -v restorecon >/dev/null 2>&1 || restorecon "$key" || :`
 
-/** Docker rejoins its swarm at startup only if this file exists. */
+/** Moves docker-state.json aside, so that Docker does not rejoin its swarm at startup. */
 const detachFromSwarm = String.raw`
   mv -f "$root/swarm/docker-state.json" "$dir/docker-state.json" || return 1`
 
@@ -69,7 +69,7 @@ function undoReplace(savedAs: string): string {
   rm -f "$dir/fresh"`
 }
 
-/** Safe after a partial `ready`. */
+/** Reverts `changes.ready`. Safe to run even if that change only partly completed. */
 function undoReady(): string {
   return String.raw`
   [ ! -e "$dir/docker-state.json" ] || mv -f "$dir/docker-state.json" "$root/swarm/docker-state.json" || return 1

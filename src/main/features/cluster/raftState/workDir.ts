@@ -53,7 +53,7 @@ cat "$dir/status" 2>/dev/null || echo waiting
 tail -n 5 "$dir/log" 2>/dev/null
 :`
 
-/** This races with the node's rollback. The first to rename the file wins. */
+/** Commits the change by renaming the `trial` file. If the automatic rollback renames it first, the rollback wins. */
 export const commitScript = 'mv "$dir/trial" "$dir/kept" 2>/dev/null || :'
 
 const dirPattern = /^\/[^\n]*\/swarmdeck-[A-Za-z0-9]{6}$/

@@ -23,7 +23,7 @@ export interface RecoveryDeps {
   readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
 
-/** A swarm with a leader responds immediately. */
+/** Short, because a swarm that has a leader responds immediately. */
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
@@ -122,7 +122,7 @@ async function nodesOf(
   }
 }
 
-/** A leader that has just lost quorum keeps responding for a few seconds, but already lists who is unreachable. */
+/** Checks quorum from the node list, because a leader keeps responding for a few seconds after losing quorum. */
 function hasMajority(nodes: readonly SwarmNode[]): boolean {
   const managers = nodes.filter(({ manager }) => manager !== null)
   const unreachable = managers.filter(({ manager }) => manager?.reachability === 'unreachable').length
@@ -136,7 +136,7 @@ const hostOf = (address: string): string => address.replace(/:\d+$/, '')
 const addressOf = ({ nodeId, nodeAddress, managers }: SwarmMembership): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
-/** A locked or failed node reports its address but not its node ID. */
+/** Falls back to comparing addresses, because a locked or failed node does not report its ID. */
 const isSelf = (each: KnownNodeEntry, { nodeId, nodeAddress }: SwarmMembership): boolean =>
   nodeId === null ? nodeAddress !== '' && each.address === nodeAddress : each.nodeId === nodeId
 
@@ -170,7 +170,7 @@ function connectedAs(
 ): ConnectedNodeState {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
-  // The node may never have been seen while its swarm was running. Its role is verified on disk before any change.
+  // If the role was never recorded, assume that a node with an expired certificate was a manager. It is verified later.
   const wasManager = seen?.manager ?? describeExpiredCertificate(error) !== null
   return (state === 'error' || state === 'pending') && wasManager ? 'broken' : 'outside'
 }

@@ -179,7 +179,7 @@ function partitionStep({ managers, name, connected }: RecoveryContext, leading: 
       }
 }
 
-/** These steps lose either the other managers or the changes made since the backup. */
+/** Returns the destructive options: forcing a new cluster or restoring a backup. */
 function lastResort(context: RecoveryContext): RecoveryStep[] {
   const { managers, connected, name, backup, address } = context
   const recoverable = managers.filter(({ state }) => recoverableStates.some((each) => each === state)).length
@@ -193,7 +193,7 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
       : possible
         ? 'Do this only if you cannot recover enough managers.'
         : 'Too few managers can be recovered to restore quorum.'
-  // Swarmdeck has never seen this swarm, and an expired node lists no managers, so the others may still be working.
+  // Warn if the other managers are unknown (a first connection to an expired node), because they may still have quorum.
   const condition =
     expired && connectedManager.nodeId === ''
       ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`

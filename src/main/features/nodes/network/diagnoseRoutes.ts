@@ -9,7 +9,7 @@ import { readRules } from './firewall/readRules.ts'
 import type { StartedProbers } from './startProbers.ts'
 import { probeRoutes, type ProbeResult, type NetworkRoute } from './probeRoutes.ts'
 
-/** Receivers are read first, because a node that receives nothing is most likely blocking the traffic itself. */
+/** Maximum number of nodes whose firewall rules are read. Receivers come first, as they are the likeliest cause. */
 const MAX_FIREWALLS_READ = 12
 
 export interface RouteDiagnosis<R> {

@@ -33,7 +33,7 @@ export interface NetworkMonitorDeps {
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** Nodes are busy right after they join or restart. */
+/** Delay before testing after nodes join or restart, when they are still busy. */
 const SETTLE_DELAY_MS = 30_000
 /** A new failure is retested soon to confirm it. */
 const CONFIRM_DELAY_MS = 20_000

@@ -35,7 +35,7 @@ const MAX_PACKETS = 4000
 /**
  * Throws only the signal's reason.
  * @param times number of packets to send on a route
- * @param isRetry skips finding out who refused a connection, which is already known
+ * @param isRetry skips checking whether the kernel or a firewall refused a connection
  */
 export async function probeRoutes<R extends NetworkRoute>(
   probers: Probers,
@@ -141,7 +141,7 @@ export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
   return batches.map((batch) => batch.ways)
 }
 
-/** Connects in parallel. Refused connections are repeated, because only the target's counter shows who refused. */
+/** Tests TCP routes in parallel. Retries refused connections while reading kernel counters, to tell a closed port from a firewall. */
 async function probeTcpRoutes<R extends NetworkRoute>(
   probers: Probers,
   routes: readonly R[],
@@ -186,7 +186,7 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   const refused = routes.filter((route) => results.get(route)?.state === 'refused')
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
-    // Usually either all connections reach a node or none do. Allow for one unrelated connection.
+    // Retest routes individually only if some, but not all, connections reached the node. Tolerate a miscount of one.
     const mixed = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []

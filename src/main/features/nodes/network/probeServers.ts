@@ -18,7 +18,7 @@ export interface ProbeServer {
   /** The address that the other servers will use. */
   readonly address: string
   readonly manager: boolean
-  /** Already in a swarm or joining one. Docker uses the ports or soon will, so nothing else may listen on them. */
+  /** True if the server is in a swarm or joining one, so Docker owns the swarm ports. */
   readonly member: boolean
 }
 
@@ -93,7 +93,7 @@ export async function probeServers(
   }
 }
 
-/** Covers every ordered pair and port (the control plane only toward managers), ordered to keep all servers busy. */
+/** Lists a route for every server pair and port, interleaved for parallel probing. Port 2377 is tested only on managers. */
 function planRoutes(servers: readonly ProbeServer[], dataPathPort: number): ServerRoute[] {
   return servers.slice(1).flatMap((_, index) =>
     servers.flatMap((source, position) => {

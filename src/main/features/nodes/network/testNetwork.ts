@@ -14,7 +14,7 @@ export interface NetworkTestOptions {
   readonly dataPathPort: number
   /** Tests all ports and pairs. Otherwise tests only the data path, on a sample of pairs in large swarms. */
   readonly isFull: boolean
-  /** Routes that were broken in this test are always retested. */
+  /** The previous test result. Its broken routes are always retested. */
   readonly previous: NetworkTest | null
   /** Counts the tests so far, so that each one samples different pairs. */
   readonly round: number
@@ -54,7 +54,7 @@ export async function testNetwork(options: NetworkTestOptions, signal: AbortSign
       {
         endpoints: nodes,
         packetCount: ({ name }) => (name === 'gossipUdp' ? GOSSIP_PACKET_COUNT : isLarge ? 20 : 50),
-        // A node is also isolated if Docker is not listening on the port.
+        // A closed port also counts as broken, because Docker should be listening on it.
         isBroken: ({ state }) => state === 'lost' || state === 'refused' || state === 'closed',
       },
       stopSignal,
@@ -78,7 +78,7 @@ export async function testNetwork(options: NetworkTestOptions, signal: AbortSign
   }
 }
 
-/** Ordered by distance in the node list, so that all nodes send and receive at the same time. */
+/** Selects the routes to probe, interleaved so that all nodes can send and receive in parallel. */
 function planRoutes(
   { nodes, dataPathPort, isFull, previous, round }: NetworkTestOptions,
   probers: ReadonlyMap<string, Prober>,

@@ -71,7 +71,7 @@ export class CrossChecker {
     return this.#existingSwarm?.addresses ?? []
   }
 
-  /** These replace the server's own findings on the same topic. */
+  /** Returns the cross-server findings, which override the server's own findings on the same topic. */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []
   }

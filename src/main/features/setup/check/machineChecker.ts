@@ -128,7 +128,7 @@ export class MachineChecker {
     try {
       release = await this.#slots.acquire(job.signal)
       update({ state: 'checking', step: 'Logging in' })
-      // The user may have been added to the docker or sudo group since. That takes effect only on a new login.
+      // Log in again, in case the user was added to the docker or sudo group since the last check.
       if (before?.docker.permitted === false || before?.root === 'none') this.#deps.resetConnection(machineId)
       const host = this.#deps.host(machineId)
       const onStep = (step: string): void => update({ step })

@@ -1,5 +1,4 @@
-// Findings that come from comparing servers. Merging the result into the checks and running this again gives
-// the same findings.
+// Produces findings by comparing servers with each other. The comparison is idempotent.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { clockFinding, CLOCK_WARNING_MS, type ReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
@@ -68,8 +67,7 @@ function peerOf(check: MachineCheck): Peer[] {
 }
 
 /**
- * Picks the time that most clocks agree on, including this computer's. If the servers outvote this computer,
- * its clock is considered wrong. In a tie, this computer's clock wins.
+ * Uses the time that most clocks agree on as the reference. This computer's clock counts as one vote and wins ties.
  */
 function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
   const clocks = [0, ...peers.flatMap(({ facts }) => facts.clockOffsetMs ?? [])]
@@ -94,7 +92,7 @@ function compareArchitectures(peer: Peer, others: readonly Peer[]): Finding {
   )
 }
 
-/** Swarm tolerates a gap of two or more major versions, but it is worth mentioning. */
+/** Adds a note, but no warning, if another server's Docker is two or more major versions newer. */
 function compareDockerVersions(peer: Peer, others: readonly Peer[]): Finding | null {
   const { version } = peer.facts.docker
   if (version === null) return null

@@ -1,7 +1,6 @@
-// Autolock is turned on last, after all managers have joined. Until then, a restarted manager rejoins
-// automatically, and a first manager that lost quorum to a partial join can force a new cluster. A locked one
-// cannot (moby/moby#36852). The user has not seen the key yet, so the setup stores it encrypted until the
-// setup is deleted or undone.
+// Turns autolock on as the last setup step. Doing so earlier would prevent recovery: a locked manager cannot rejoin
+// automatically after a restart or force a new cluster (moby/moby#36852). The unlock key is stored encrypted until
+// the setup is deleted or undone, because the user has not seen it yet.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {

@@ -65,7 +65,7 @@ export const join: StepHandler = {
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
-      // Do this before cleaning up, because a manager that is already a Raft member must not leave without quorum.
+      // Read the join parameters first to confirm quorum, because a partially joined manager must not leave without it.
       const joinParams = await readJoinParams(context, machine, manager)
       const stale = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)

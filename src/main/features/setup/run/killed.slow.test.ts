@@ -42,7 +42,7 @@ async function killedWhile(
   return { machines, id, wasKilled: swarmdeck.isDead(), next: await start() }
 }
 
-/** Tries a crash before and after each write, until `check` reports that no write was left to crash at. */
+/** Simulates a crash before and after each write, until `check` reports that all writes are covered. */
 async function forEachCrashPoint(check: (crashPoint: CrashPoint) => Promise<boolean>): Promise<void> {
   for (let at = 1, killed = true; killed; at += 1) {
     const both = (['before', 'after'] as const).map((when) => check({ at, when }))

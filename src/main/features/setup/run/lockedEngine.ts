@@ -8,8 +8,8 @@ import type { MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
 
 /**
- * Returns `untold` if the certificate cannot be read. A run saves the swarm ID long before it turns autolock
- * on, so a swarm that is locked before then belongs to someone else.
+ * Checks whether a locked server belongs to this setup's swarm. Returns `untold` if its certificate cannot be read.
+ * If no swarm ID is saved yet, the swarm is `foreign`, because the setup saves the ID before enabling autolock.
  */
 export async function identifyLockedSwarm(
   context: RunContext,

@@ -91,7 +91,7 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
   })
 }
 
-/** A daemon that is listed under two addresses would try to join itself. */
+/** Throws if one Docker host is listed under two addresses, because it would try to join itself. */
 function assertDistinctEngines(
   results: ReadonlyArray<{ machine: MachineSpec; membership: SwarmMembership }>,
 ): void {

@@ -1,5 +1,5 @@
-// If the second manager's join is interrupted, the first manager may count it as a Raft member although it has
-// given up. The two then never regain quorum (seen with Docker 20.10), so the first forces a new cluster.
+// Recovers quorum after the second manager's join is interrupted. The first manager may still count it as a Raft
+// member (seen with Docker 20.10), and must then force a new cluster.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'

@@ -47,7 +47,7 @@ export const removeMachine: StepHandler = {
 const DRAIN_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 300
 
-/** A node receives tasks as soon as it joins, so they must be moved first. A node that is down has none to move. */
+/** Moves away any tasks that the node received after joining. Skips nodes that are not ready. */
 async function drainNode(
   { report, signal }: Pick<RunContext, 'report' | 'signal'>,
   manager: Engine,

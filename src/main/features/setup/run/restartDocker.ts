@@ -20,7 +20,7 @@ import { managerEngine } from './managerEngine.ts'
 import { waitForNodes } from './nodeOperations.ts'
 import type { RunContext } from './stepHandler.ts'
 
-/** Nodes were ready when they joined, but must all report in again after a leader change. */
+/** How long to wait for nodes to report as ready again after a leader change. */
 export const READY_TIMEOUT_MS = 15_000
 export const notReadyHint = 'Check that these servers are running and can reach the managers, then try again.'
 

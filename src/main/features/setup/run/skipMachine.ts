@@ -11,7 +11,7 @@ import { removeNode } from './nodeOperations.ts'
 import { isInTargetSwarm } from './swarmOwnership.ts'
 import { engineOf, machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 
-/** Stops the server from trying to join, and the swarm from waiting for it. */
+/** Cancels the server's join attempt and removes its node from the swarm. */
 export const skipMachine: StepHandler = {
   timeoutMs: 200_000,
   cancelable: false,
@@ -84,7 +84,7 @@ async function removeNodeEntries(
   nodeId: string | null,
   manager: Engine,
 ): Promise<void> {
-  // In an existing swarm, another node may have used the same address.
+  // Match by address only in a new swarm. In an existing one, another node may have used the same address.
   const listed = context.spec.kind === 'new' ? await findNodeEntries(context, machine, manager) : []
   const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...listed.map(({ id }) => id)])
   for (const id of ids) await removeNode(manager, id, context.signal)

@@ -11,7 +11,7 @@ import type { PlannedStep } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-/** A run's access to the servers, the existing swarm and the saved connection. */
+/** Dependencies that setup steps use to reach the servers and the swarm. */
 export interface RunTools {
   /** How long to wait for managers to elect a leader, for example after a network outage. */
   readonly electionMs: number
@@ -22,7 +22,7 @@ export interface RunTools {
   readonly gossipMs: number
   /** The connection stays open between steps. */
   host(machineId: string): Host
-  /** Also forces a new login, so that group changes take effect. */
+  /** Records that a fix was applied, and forces a new login so that group changes take effect. */
   markRepaired(repair: Repair): void
   /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
   connectedEngine(signal: AbortSignal): Promise<Engine>
@@ -42,9 +42,9 @@ export interface RunContext {
   readonly spec: RunSpec
   /** Null if the step applies to all servers. */
   readonly machineId: string | null
-  /** Whether a run has started an init or join on this server, and so may have caused its swarm state. */
+  /** Whether this setup has already attempted a swarm init or join on the server. */
   readonly wasStarted: (machineId: string) => boolean
-  /** The value of `wasStarted` for this step's server before the step ran. */
+  /** True if an init or join was already attempted on this step's server. */
   readonly isRetry: boolean
   /** Servers that the user chose to continue without. */
   readonly skippedIds: ReadonlySet<string>

@@ -21,8 +21,8 @@ export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boo
 }
 
 /**
- * True if the server has fully or partially joined this run's swarm. A partial join to another swarm shows in
- * its node ID or known managers. If it has neither, the join has only just started.
+ * Whether it is safe to force the server to leave: it has fully or partially joined this setup's swarm, or its
+ * pending join has no node ID or managers yet.
  */
 export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boolean {
   if (isInTargetSwarm(membership, spec)) return true

@@ -27,7 +27,7 @@ import {
   type OverlayProbeResult,
 } from '../../nodes/index.ts'
 
-/** A restarted node may miss a heartbeat, and a disconnected one has to find the managers again. */
+/** How long a node may be not ready during the test, to allow for a missed heartbeat or a reconnect. */
 const NOT_READY_GRACE_MS = 8000
 
 /** Limits how many existing nodes take part in the test. */

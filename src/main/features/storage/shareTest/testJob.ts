@@ -263,7 +263,7 @@ export async function removeLeftovers(
         ),
       )
     } catch (error) {
-      // A container that is being removed still uses it. The next attempt tries again.
+      // The volume may still be used by a container that is being removed. The caller retries.
       if (!(error instanceof AppError)) throw error
     }
   }

@@ -72,7 +72,7 @@ export function shareScript(share: Share): string {
     '  esac',
     'fi',
     `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${exitCodes.damaged}; }`,
-    // Docker does the same when it copies an image's files into an empty volume.
+    // Test chown to detect root_squash. Docker needs chown to copy an image's files into an empty volume.
     ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
     // Not every dd reports its duration, so also record the uptime as a fallback.
     'read t0 x </proc/uptime',

@@ -56,7 +56,7 @@ export interface ShareTestInput {
 const defaultLimits = { portMs: 90_000, mountMs: 75_000 } as const
 const POLL_INTERVAL_MS = 300
 const CLEANUP_TIMEOUT_MS = 30_000
-/** Older test objects are leftovers of an interrupted test. */
+/** Test services, containers and volumes older than this are treated as leftovers of an interrupted test. */
 const LEFTOVER_AGE_MS = 10 * 60_000
 
 /** Yields progress, with `ended` set on the last value. If `signal` aborts, it cleans up and returns. */
@@ -188,7 +188,7 @@ export async function* testShare(
             return
           }
           const portResult = parsePortOutput(await readTaskOutput(engine, task.id, signal))
-          // Skip the mount only after a timeout, because the kernel would block for minutes.
+          // Skip the mount test if the port check timed out, because mounting would block for minutes.
           if (portResult.kind === 'closed' && portResult.outcome === 'silent')
             settle(task.nodeId, 'silent', { engine: portResult.message })
         },
@@ -231,7 +231,7 @@ export async function* testShare(
     // This also runs if the consumer stops iterating early.
     if (needsCleanup) leftBehind = await clean()
   }
-  // After the cleanup, because Swarm restarts a job's failed tasks for as long as the job exists.
+  // Diagnose missing paths only after cleanup, because Swarm keeps restarting failed tasks while the job exists.
   const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
   if (notFound[0] !== undefined && !signal.aborted) {
     yield snapshot({ detail: 'Checking why the path was not found' })
@@ -252,7 +252,7 @@ export async function* testShare(
       if (host.simulated !== undefined) return null
       return await findShareFix(containerRunner(host, target, signal), target.options)
     } catch {
-      // The test's result is valid without a suggestion, and needs no connection to the node.
+      // The suggestion is optional, so an unreachable node must not fail the test.
       return null
     }
   }

@@ -44,7 +44,7 @@ export function findDropRule(
       place: resolveLocation(increased.place, after.frontend),
       isConfirmed: true,
     }
-  // Among rules without counters, prefer one that names the port. Otherwise blame the firewall as a whole.
+  // No counter increased. Check the rules without counters for the port, or else report only the firewall tool.
   const uncounted = candidates.filter(({ packets }) => packets === null)
   const named = best(uncounted.filter(({ fit }) => fit > 0))
   if (named !== undefined)
@@ -76,7 +76,7 @@ function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): num
   return Number(isNamed) + Number(other === peer)
 }
 
-/** Chain names are arbitrary, but they usually reveal the direction. */
+/** Guesses a chain's direction (inbound or outbound) from its name. */
 const matchesDirection = (place: RuleLocation, direction: DroppedPackets['direction']): boolean =>
   'chain' in place &&
   !(direction === 'in' ? /out|forward|fwd|docker/i : /^in|input|prerouting|forward|fwd|docker/i).test(

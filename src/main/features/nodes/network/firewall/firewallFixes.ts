@@ -17,7 +17,7 @@ export interface BlockedRoute {
   readonly rules: Pick<FirewallRules, 'os' | 'prefixLength'>
 }
 
-/** With more peers than this, all in the node's subnet, the port is opened to the whole subnet. */
+/** If more peers than this are blocked and all are in the node's subnet, the port is opened to the whole subnet. */
 const MAX_LISTED_PEERS = 4
 
 /** Each route gets a fix for its port, plus a combined fix if the node blocks several ports. */

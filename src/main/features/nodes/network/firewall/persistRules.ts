@@ -16,7 +16,7 @@ const saveCommands: Partial<Record<OsFamily, (tool: string) => string>> = {
   arch: (tool) => `${tool}-save -f /etc/iptables/${tool}.rules && systemctl enable ${tool}`,
 }
 
-/** Since RHEL 9, another package provides the name `iptables-services`. */
+/** On RHEL 9 and later, `iptables-services` still installs, as an alias for another package. */
 function sysconfigSaveCommand(tool: string): string {
   return `yum install -y iptables-services && ${tool}-save >/etc/sysconfig/${tool} && systemctl enable ${tool}`
 }
@@ -49,8 +49,8 @@ export function getPersistCommands(commands: readonly string[], os: MachineFacts
 }
 
 /**
- * Appends the rules only if the file itself defines their chains, because a file that fails to load would leave
- * the node without a firewall. `nft list ruleset` is no option: it prints Docker's rules in a form it cannot load.
+ * Appends the rules to the nftables boot file after validating the result, because an invalid file would leave the
+ * node without a firewall. Saving `nft list ruleset` does not work, because nft cannot reload Docker's rules from it.
  */
 function getNftPersistCommands(commands: readonly string[], family: OsFamily): readonly string[] {
   const found = nftFiles[family]

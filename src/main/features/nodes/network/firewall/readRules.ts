@@ -23,7 +23,7 @@ export interface DropRule {
 
 export interface FirewallRules {
   readonly os: MachineFacts['os']
-  /** The 24 in the node's address 10.0.0.5/24. Null if unknown. */
+  /** CIDR prefix length of the node's address, such as 24 for 10.0.0.5/24. Null if unknown. */
   readonly prefixLength: number | null
   /** The tool that manages the rules, if one is active. */
   readonly frontend: Extract<RuleLocation, { tool: 'ufw' | 'firewalld' }> | null

@@ -15,7 +15,7 @@ import {
   type OverlayProbeResult,
 } from './probeOverlay.ts'
 
-/** Label value that identifies the leftovers of an interrupted test. */
+/** Label value used to find services and networks left behind by an interrupted test. */
 const testId = 'network-test'
 
 /** The nodes on which a global service runs, by id. */
@@ -82,7 +82,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
       },
     ]
     const summaries = {
-      done: () => `All ${result?.ways ?? 0} directions of the overlay work`,
+      done: () => `All ${result?.ways ?? 0} overlay routes work`,
       describeState: () => 'The overlay test has stopped',
     }
     return {

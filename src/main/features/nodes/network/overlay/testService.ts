@@ -8,7 +8,7 @@ import { list, parseList, parseRecord, text } from '../../../../core/docker/fiel
 import { serveScript } from './overlayScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 
-/** Identifies the leftovers of an interrupted test. */
+/** Label used to find services and networks left behind by an interrupted test. */
 export const verifyLabel = 'swarmdeck.verify'
 
 export interface TestTask {

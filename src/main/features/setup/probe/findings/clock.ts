@@ -63,7 +63,7 @@ function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
       `date -s "@$(($(date +%s) ${skewMs > 0 ? '-' : '+'} ${seconds}))"`,
       'timedatectl set-ntp true || true',
     ],
-    note: 'Also turns on systemd time synchronization. Without systemd, install chrony. Timers on the server may fire early or late once.',
+    note: 'Also turns on systemd time synchronization. Without systemd, install chrony. The time change may shift the next run of scheduled jobs on the server.',
   })
 }
 

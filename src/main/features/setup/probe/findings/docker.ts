@@ -39,7 +39,7 @@ export function dockerFindings(inspection: Inspection): Finding[] {
   ]
 }
 
-/** Not blocking: Docker allows nftables in a swarm if `iptables` is off or `swarm-nftables` is on, and its API reports neither. */
+/** Only a warning: nftables works with Swarm if `iptables` is off or `swarm-nftables` is on, which the API does not report. */
 function firewallBackendFindings(inspection: Inspection): Finding[] {
   const { engine } = inspection
   if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)

@@ -16,7 +16,7 @@ const debian = [
   [
     'for i in $(seq 60)',
     `do find /var/lib/apt/lists /var/lib/dpkg -maxdepth 1 -name 'lock*' -printf ':%i \\n' | grep -qFf - /proc/locks || break`,
-    `echo 'Waiting for other package work on this machine'`,
+    `echo 'Waiting for another package manager process to finish'`,
     'sleep 5',
     'done',
   ].join('; '),

@@ -37,7 +37,7 @@ export function identityFinding(peer: NamedMachine, others: readonly NamedMachin
   ]
 }
 
-/** An identical hostname and addresses mean one server that was entered under two names or routes. */
+/** Two entries with the same hostname and addresses are the same server. */
 function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
   const addresses = (facts: MachineFacts): string =>
     facts.addresses

@@ -126,7 +126,7 @@ say hostname "$(hostname || uname -n)"
 say login "$(id -un)"
 say groups "$(id -Gn)"
 
-# Root: as it is, or through sudo without a password.
+# Check for root access, either direct or through passwordless sudo.
 R=
 if [ "$(id -u)" = 0 ]; then say root root
 elif has sudo; then
@@ -137,7 +137,7 @@ else say root none; say sudo 'sudo is not installed'; fi
 for f in /etc/os-release /usr/lib/os-release; do
   if [ -r $f ]; then each os <$f; break; fi
 done
-# Two of the tools are the init that runs there, not merely lies there.
+# Report the init system that is running, not just installed.
 if [ -d /run/systemd/system ]; then say tool systemd
 elif has rc-service && has rc-update; then say tool openrc; fi
 for t in PROGRAMS; do if has $t; then say tool $t; fi; done
@@ -146,7 +146,7 @@ if [ -x /usr/libexec/platform-python ]; then say tool platform-python; fi
 say cpus "$(getconf _NPROCESSORS_ONLN || nproc || grep -c '^processor' /proc/cpuinfo)"
 grep '^MemTotal:' /proc/meminfo | each memory
 
-# Docker: the programs, the engine's process, its socket, its settings.
+# Docker binaries, daemon process, socket and settings.
 if has dockerd; then dockerd --version | head -n 1 | each dockerd; say dockerdPath "$(command -v dockerd)"; fi
 if has docker; then docker --version 2>&1 | grep -i version | head -n 1 | each docker; say dockerPath "$(command -v docker)"; fi
 pid=
@@ -172,15 +172,15 @@ if [ -n "$pid" ] && [ -r "/proc/$pid/cmdline" ]; then
   if [ -n "$flag" ]; then root=$flag; fi
 fi
 if [ -z "$root" ]; then root=/var/lib/docker; fi
-# The certificate (never its key) names the swarm and the node, also where the engine does not run.
+# The node certificate identifies the swarm and the node, even if Docker is stopped. The key is never read.
 $R cat "$root/swarm/certificates/swarm-node.crt" | each certificate
 
-# Room: of the file system that the data root is, or would be, on.
+# Free space on the file system of the data root, or of its nearest existing parent.
 dir=$root
 while [ ! -d "$dir" ] && [ "$dir" != / ]; do dir=$(dirname "$dir"); done
 df -Pk "$dir" | tail -n 1 | each disk
 
-# Addresses, the ways out, packet sizes.
+# Addresses, default routes and MTUs.
 ip -o addr show | each addr
 grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
 grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
@@ -188,7 +188,7 @@ for d in /sys/class/net/*; do
   if [ -r "$d/mtu" ]; then say mtu "$(basename "$d") $(cat "$d/mtu")"; fi
 done
 
-# What the kernel has: loaded, loadable, built in; or told by its own configuration.
+# Kernel modules: loaded, loadable or built in. Falls back to the kernel configuration.
 release=$(uname -r)
 mods=
 for d in /lib/modules/$release /usr/lib/modules/$release; do if [ -r "$d/modules.dep" ]; then mods=$d; break; fi; done
@@ -211,7 +211,7 @@ say module "vxlan $(module vxlan VXLAN vxlan_init_net)"
 say module "ipvs $(module ip_vs IP_VS ip_vs_conn_put)"
 say module "nfs $(module nfs NFS_FS nfs_fs_type)"
 
-# Who filters packets; reading the rules takes root.
+# Active firewalls. Reading their rules requires root.
 if grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then say filter ufw; fi
 if has firewall-cmd; then
   if systemctl is-active --quiet firewalld || [ "$($R firewall-cmd --state)" = running ]; then say filter firewalld; fi
