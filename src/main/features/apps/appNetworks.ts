@@ -29,7 +29,7 @@ export interface ResolvedNetworks {
   readonly all: readonly NetworkRef[]
 }
 
-/** Throws `input.invalid` at `networks` if a network does not exist or services cannot join it. */
+/** Throws `input.invalid` for the `networks` field if a network does not exist or services cannot join it. */
 export async function findNetworks(
   engine: Engine,
   names: readonly string[],
@@ -96,7 +96,7 @@ export const detachNetwork = (spec: RawSpec, network: string): RawSpec =>
     attachmentsOf(spec).filter(({ Target }) => Target !== network),
   )
 
-/** Network aliases must resolve only to the app's main service. */
+/** Removes network aliases, which must resolve only to the app's main service. */
 export const withoutAliases = (template: RawSpec['TaskTemplate']): RawSpec['TaskTemplate'] => ({
   ...template,
   Networks: attachmentsOf({ TaskTemplate: template }).map(({ Target }) => ({ Target })),

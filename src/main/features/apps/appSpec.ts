@@ -54,7 +54,7 @@ export interface SecretReference {
 export interface AppResources {
   /** Null if the app has no domain. */
   readonly proxy: Proxy | null
-  /** Traefik still has to be set up. */
+  /** True if Traefik has not been set up yet. */
   readonly needsProxySetup?: boolean
   /** ID or name of Traefik's network. Null if unknown or not needed. */
   readonly network: string | null
@@ -74,7 +74,7 @@ export type Settings = Pick<ActionOf<'app.settings'>, 'app' | 'env' | 'address' 
   Pick<DeployApp, 'domain'> & {
     /** `user:hash` for a newly entered password, or empty if none was entered. */
     readonly login: string
-    /** Applied first, so that the generated route takes them into account. */
+    /** Extra service labels. They are applied before the Traefik route is generated, because they affect it. */
     readonly labels?: Readonly<Record<string, string>>
   }
 
@@ -122,7 +122,7 @@ export function updateAppSpec(
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
 }
 
-/** Throws `input.invalid` at `address.password` if the user has no password yet. */
+/** Throws `input.invalid` for `address.password` if the basic auth user has no password yet. */
 export function withSettings(
   baseSpec: RawSpec,
   { app, env, address, domain, memoryLimit, login: newLogin, labels }: Settings,
@@ -222,8 +222,8 @@ export const hasHealthCheck = (spec: RawSpec): boolean =>
   health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
 
 /**
- * If no check is configured, picks one that the image supports.
- * Throws `input.invalid` at `healthCheck` if the image cannot run the configured check.
+ * Sets the configured health check, or a default check that the image supports.
+ * Throws `input.invalid` for the `healthCheck` field if the image cannot run the configured check.
  */
 export function withHealthCheck(
   spec: RawSpec,

@@ -18,7 +18,7 @@ function findProgramFolder(program: string): string {
   return path === '' ? '' : dirname(realpathSync(path))
 }
 
-/** `tar` arguments that copy toolchains missing from Debian off this computer. Without one, its type is skipped. */
+/** `tar` arguments for copying local toolchains that Debian lacks. App types with no toolchain are skipped. */
 const toolchains: Readonly<Record<string, () => string>> = {
   rustc: () =>
     `-C ${execFileSync('rustc', ['--print', 'sysroot'], { encoding: 'utf8' }).trim()} bin/cargo bin/rustc lib`,

@@ -1,4 +1,4 @@
-// Resolves an app's volumes and the node that they pin it to.
+// Resolves an app's volumes and chooses the node that the app must run on to reach their data.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'

@@ -33,7 +33,7 @@ export function createBuildSecretStore(
   }
 }
 
-/** An empty value keeps the stored one. */
+/** Merges entered secrets with stored secrets. An empty value means "keep the stored value". */
 const mergeSecrets = (
   given: Readonly<Record<string, string>>,
   stored: Readonly<Record<string, string>>,

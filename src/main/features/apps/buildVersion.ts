@@ -19,7 +19,7 @@ import {
 import type { AppTools } from './tools.ts'
 
 export interface BuiltVersion {
-  /** Referenced by digest. */
+  /** The image reference, pinned by digest. */
   readonly image: string
   readonly capabilities: ImageCapabilities
   /** Null if the nodes pull the image from a registry. */

@@ -61,7 +61,7 @@ async function readLiveAndCanary(engine: Engine, app: string, signal: AbortSigna
 export const hasCanary = ({ services }: Pick<ClusterState, 'services'>, app: string): boolean =>
   [...services.values()].some(({ labels }) => readCanaryRecord(labels)?.app === app)
 
-/** For changes that would apply to only one of the two versions. */
+/** The error for a change that is not allowed while a canary is running. */
 export const canaryConflictError = (app: string): AppError =>
   new AppError('engine.conflict', `Two versions of ${app} are running.`, {
     hint: 'Replace the old version or remove the new one first.',
@@ -127,7 +127,7 @@ export async function* runCanary(
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
   const started = yield* followVersion(next, stepTools, tools, stopSignal)
-  // A later change, such as a new traffic split, is now responsible for the service.
+  // A later change, such as a new traffic split, replaced this update. Treat the canary as running.
   if (started.state === 'superseded') return { state: 'runs', finding: null }
   if (started.state !== 'runs' && existing === null)
     await remove(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
@@ -141,7 +141,7 @@ const remove = (engine: Engine, id: string): Promise<unknown> =>
     AbortSignal.timeout(TRAEFIK_REFRESH_MS),
   )
 
-/** Throws `input.invalid` at `image` if no version of the app has this image. */
+/** Throws `input.invalid` for the `image` field if no version of the app has this image. */
 export async function findBuiltVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
   const { Spec: spec, ID: id } = await readService(engine, app, signal)
   const record = readAppRecord(labelsOf(spec))

@@ -10,7 +10,7 @@ import { portKey } from '../../core/proxy/proxy.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 
-/** On a canary: the paths at which the app had a mount that the canary was deployed without, one on each line. */
+/** Canary label that lists the app's mount paths that were left out of the canary, one per line. */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
 const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>
@@ -82,7 +82,7 @@ export function promoteCanarySpec(live: RawSpec, next: RawSpec, app: string): Ra
   return adoptTaskTemplate(rerouted, withPinsOf(live, withAddedMounts(live, next)))
 }
 
-/** A volume may have been mounted in the app after the canary started. */
+/** Copies mounts that were added to the live service after the canary started. */
 function withAddedMounts(live: RawSpec, next: RawSpec): RawSpec {
   const unmounted = labelsOf(next)[UNMOUNTED_LABEL]?.split('\n') ?? []
   const added = missingMounts(live, next).filter(({ Target }) => !unmounted.includes(Target))
@@ -91,7 +91,7 @@ function withAddedMounts(live: RawSpec, next: RawSpec): RawSpec {
 
 const isPin = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
 
-/** The app may have been pinned to the node with its data after the canary started. */
+/** Copies the live service's node constraints, which may have been added after the canary started. */
 function withPinsOf(live: RawSpec, next: RawSpec): RawSpec {
   const pins = (live.TaskTemplate.Placement?.Constraints ?? []).filter(isPin)
   const constraints = next.TaskTemplate.Placement?.Constraints ?? []

@@ -53,7 +53,7 @@ const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   buildSecrets: action.buildSecrets === undefined ? record.buildSecrets : Object.keys(action.buildSecrets),
 })
 
-/** Changed variables that the last build used. The app serves the old values until it is rebuilt. */
+/** Returns the changed variables that are built into the image. Their new values need a rebuild. */
 function findStaleBuildVariables(
   { env }: ChangeApp,
   { type, buildVariables = [] }: AppRecord,
@@ -114,7 +114,7 @@ export async function planSettingsChange(
   return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '' }
 }
 
-/** Locked while a canary is running, because the change would have to apply to both versions. */
+/** Settings that cannot change while a canary is running, because both versions would need the change. */
 const LOCKED_DURING_CANARY = [
   'address',
   'env',

@@ -9,17 +9,17 @@ export interface BuilderCriteria {
   readonly builtOn: string
   /** ID of the node that Swarmdeck is connected to. */
   readonly connected: string | undefined
-  /** The most recent sample. Empty if metrics are not being collected. */
+  /** The latest metrics of each node. Empty if metrics are not being collected. */
   readonly metrics: readonly NodeMetrics[]
 }
 
 export interface Builder {
   readonly node: SwarmNode
-  /** One sentence, shown to the user. */
+  /** Explains to the user why this node was chosen. */
   readonly reason: string
 }
 
-/** Throws `input.invalid` at `buildOn` if the chosen node cannot build, or `engine.conflict` if no node can. */
+/** Throws `input.invalid` if the chosen node cannot build, or `engine.conflict` if no node can. */
 export function chooseBuilder(
   nodes: Iterable<SwarmNode>,
   { buildOn, builtOn, connected, metrics }: BuilderCriteria,

@@ -270,7 +270,7 @@ function claimCommit(
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
-    // An automatic deploy clears the skipped commit, so that a forced push back to it is deployed.
+    // Automatic deploys clear the skipped commit, so it can be deployed if the branch is later reset to it.
     return withSkipped(claimed, manual?.skipped)
   }
   return changeService(engine, service, { apply }, signal)

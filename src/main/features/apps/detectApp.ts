@@ -68,11 +68,11 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
   ['static', staticSite],
 ]
 
-/** Throws `input.invalid` at `type` if no app, or no app of the requested type, is found. */
+/** Throws `input.invalid` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const web = await readProcfileCommand(folder)
-  // A file that one detector rejects may be incidental to another type of app, so keep trying. An index.html
-  // alone is not enough evidence for that.
+  // If a detector throws, try the others: the invalid file may be unrelated to the app. Do not fall back to a
+  // static site after an error, because many kinds of app contain an index.html.
   const errors: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break

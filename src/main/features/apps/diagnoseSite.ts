@@ -121,7 +121,7 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // Behind a router or load balancer the address differs, so the certificate identifies the swarm.
+  // A router or load balancer has its own IP address, so use the certificate to check that this is our swarm.
   const isOtherServer =
     isElsewhere &&
     (diagnostics.matchesOurCertificate === false ||

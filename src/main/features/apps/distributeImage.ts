@@ -38,12 +38,12 @@ export interface DistributeOptions {
   readonly builder: SwarmNode
   /** The target nodes, excluding the builder. */
   readonly nodes: readonly SwarmNode[]
-  /** Set on every node that has the image. */
+  /** The node label that marks nodes that have the image. */
   readonly label: string
 }
 
 export interface DistributionResult {
-  /** Referenced by digest. */
+  /** The image reference, pinned by digest. */
   readonly image: string
   /** The nodes that have the image. */
   readonly nodeIds: ReadonlySet<string>
@@ -78,7 +78,7 @@ export async function* distributeOverSsh(
 }
 
 interface CopyOptions {
-  /** Referenced by digest. */
+  /** The image reference, pinned by digest. */
   readonly image: string
   /** A node that has the image, or null if none does. */
   readonly from: SwarmNode | null
@@ -152,7 +152,7 @@ async function pullOnNodes(
       const reason = summarizeError(error)
       missing.push(`${node.hostname} (${reason})`)
       log(`Skipped ${node.hostname}: ${reason}`)
-      // The label may be left over from an earlier build of the same commit.
+      // Remove the label, which may be left over from an earlier build of the same commit.
       if (node.labels[label] !== undefined) await setImageLabel(manager, node, label, false, signal)
     }
   }
@@ -213,7 +213,7 @@ export const pushToRegistry = (
   streamOutput(async (log) => {
     const push = () => pushImage(builder, image, login, log, signal)
     const digest = await push().catch((error: unknown) => {
-      // Garbage collection ran during the push and deleted layers that no manifest referenced yet.
+      // Retry once if the registry's garbage collection deleted uploaded layers during the push.
       if (error instanceof AppError && /blob unknown|unknown blob/i.test(error.message)) return push()
       throw error
     })
@@ -240,7 +240,7 @@ async function withRegistryTunnel<T>(
 
 const PORT_TIMEOUT_MS = 60 * 60_000
 
-/** Waits if the node is receiving another image, from this or another Swarmdeck instance. */
+/** Opens the tunnel port on the node. Waits if another image transfer is using the port. */
 async function listen(
   host: Host,
   serve: ImageRegistry['serve'],

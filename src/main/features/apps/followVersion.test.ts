@@ -27,7 +27,7 @@ const live = {
   TaskTemplate: { ContainerSpec: { Image: 'shop@sha256:1' } },
   Mode: { Replicated: { Replicas: 1 } },
 }
-/** Started, but not healthy yet because nothing listens on the checked port. */
+/** A task that has started but is not healthy, because nothing listens on the checked port. */
 const task = {
   ID: 't1',
   ServiceID: 'next',

@@ -1,4 +1,4 @@
-// Waits for a new version to start. If it fails, explains why from its listening ports or its last log lines.
+// Waits for a new version to start, and diagnoses a failure using its listening ports and last log lines.
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -14,7 +14,7 @@ export interface NewVersion {
   readonly service: { readonly id: string; readonly name: string }
   readonly image: string
   readonly check: Pick<AppRecord, 'port' | 'healthCheck'>
-  /** The service was just created. For an existing service, a failure is followed until Docker has rolled back. */
+  /** True if the service was just created. If false, a failed update is watched until Docker has rolled it back. */
   readonly isNew: boolean
 }
 

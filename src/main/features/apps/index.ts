@@ -132,7 +132,7 @@ export function createAppsFeature(
   return {
     book: appStore,
     receiveWebhook: webhooks.receive,
-    /** Apps that deploy new commits or previews automatically, and canaries that are being watched. */
+    /** Counts canaries, and apps that deploy commits or previews automatically. */
     countUnattended: (connectionId: string): number => {
       const services = clusters.snapshot(connectionId)?.services
       if (services === undefined || clusters.connection(connectionId).readOnly) return 0

@@ -16,7 +16,7 @@ const POLL_INTERVAL_MS = 15_000
 const PROMOTE_AFTER_MS = 30 * 60_000
 /** Actions can take minutes, so the same one is not started again within this time. */
 const RETRY_DELAY_MS = 15 * 60_000
-/** Up to this many error lines never trigger a rollback, however low the baseline was. */
+/** A canary is never rolled back for logging this many error lines or fewer. */
 const TOLERATED_ERRORS_PER_MINUTE = 10
 
 const CONCURRENCY = 4
@@ -78,7 +78,8 @@ export function monitorCanaries(
       await run(connectionId, action)
     } catch (error) {
       if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
-      // Only a user can confirm. Returning the requests shows the reason on the app's page and ends the retries.
+      // Promotion needs a user's confirmation. Set the canary's traffic to 0%, which stops the retries and shows
+      // the reason on the app's page.
       const why = 'Replacing the old version can leave its data behind and needs your confirmation.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
     }

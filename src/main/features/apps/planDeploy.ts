@@ -23,7 +23,7 @@ import { imageName } from './distributeImage.ts'
 import type { AppTools } from './tools.ts'
 
 export interface DeployPlan {
-  /** With defaults filled in for a new app. */
+  /** The deploy action, with defaults filled in for a new app. */
   readonly action: DeployApp
   readonly existing: Service | undefined
   /** The Dockerfile stage to build. Empty means the last stage. */
@@ -90,7 +90,7 @@ function assertPortAvailable(
 }
 
 /**
- * Throws `engine.conflict` at `app` if another kind of service has the name, and any error from `chooseBuilder`
+ * Throws `engine.conflict` if a service that is not an app has the name, and any error from `chooseBuilder`
  * or `resolveAppResources`.
  */
 export async function planDeploy(

@@ -1,4 +1,4 @@
-// Predicts an app's service spec after an action, so that the data guard can assess it before anything is built.
+// Predicts an app's service spec after an action, so that the risk of data loss can be checked before the build.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionContext } from '../../core/actions/define.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -28,7 +28,7 @@ export async function predictAppSpec(
     return withVersion(spec, app, (await findBuiltVersion(engine, app, action.image, signal)).version)
   const { volumes, replicas, commit } = action
   const mounted = volumes === undefined ? spec : await applySettings({ kind: 'app.settings', app, volumes })
-  // The image does not exist yet. Once built, it can reach every node.
+  // Use a placeholder, because the image is not built yet. Assume that it will be available on every node.
   const updated = withVersion(mounted, app, { image: 'not-built-yet', commit })
   return replicas === undefined ? updated : scaledTo(updated, replicas)
 }

@@ -17,7 +17,7 @@ import { findPushBlocker } from './registry/builtInRegistry.ts'
 import { describeSkippedCommit, findCommitToSkip } from './skippedCommit.ts'
 import type { AppTools } from './tools.ts'
 
-/** Throws the `deployApp` errors that can be detected before the build. */
+/** Describes what a deploy will do. Throws any `deployApp` error that can be detected before the build. */
 export async function previewDeploy(
   engine: Engine,
   input: DeployApp,
@@ -82,7 +82,7 @@ export async function previewDeploy(
             consequence(
               'ok',
               `The build reads ${formatList(argNames)}.`,
-              'A later change takes effect with the next build.',
+              'If you change a value later, rebuild the app to apply it.',
             ),
           ]),
       ...(missing.length === 0
@@ -104,7 +104,7 @@ export async function previewDeploy(
           ? consequence(
               'ok',
               'The image is pushed to the swarm’s registry.',
-              'Nodes that join later pull it from there.',
+              'New nodes can pull the image from this registry.',
             )
           : consequence(
               'ok',
@@ -115,7 +115,7 @@ export async function previewDeploy(
             ),
       ...(pushBlocker === null
         ? []
-        : [consequence('warn', pushBlocker, 'This version is not pushed there.')]),
+        : [consequence('warn', pushBlocker, 'This version will not be pushed to the registry.')]),
       ...(registry === '' && unreachableHosts.length > 0
         ? [
             consequence(

@@ -7,7 +7,7 @@ import { probeSite } from './probeSite.ts'
 const signal = new AbortController().signal
 const loopback = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
 
-/** @param status null closes the port again */
+/** @param status the HTTP status to respond with, or null to get the URL of a closed port */
 async function startSite(status: number | null, body = ''): Promise<string> {
   const server = createServer((request, response) => {
     const isExpected =

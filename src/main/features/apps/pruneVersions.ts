@@ -1,5 +1,4 @@
-// Removes images of versions that can no longer be restored, from the nodes and the swarm's registry, along
-// with their placement labels.
+// Removes the images and node labels of app versions that are no longer in the version history.
 import { z } from 'zod'
 import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -22,7 +21,7 @@ export interface RetainedVersions {
   readonly labels: ReadonlySet<string>
 }
 
-/** Covers the running versions, the version history and the previous spec that Docker can roll back to. */
+/** Returns the versions to keep: running versions, the version history, and Docker's rollback target. */
 export function getRetainedVersions(app: string, services: readonly RawService[]): RetainedVersions {
   const specs = services.flatMap(({ Spec, PreviousSpec }) => (PreviousSpec ? [Spec, PreviousSpec] : [Spec]))
   const versions = specs.flatMap((spec) => {

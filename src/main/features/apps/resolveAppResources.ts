@@ -24,7 +24,7 @@ export type ResourceRequest = Pick<
   }
 
 /**
- * Throws `input.invalid` at `domain` if Traefik cannot route it, or at `secrets` or `networks` if one is missing.
+ * Throws `input.invalid` if Traefik cannot route the domain, or if a secret or network does not exist.
  * @param fallbackHostname the node for new volumes
  */
 export async function resolveAppResources(

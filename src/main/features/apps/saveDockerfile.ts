@@ -22,7 +22,7 @@ export const saveDockerfile = (
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>> =>
-  // Fetch the parent commit too, to detect whether the head is from an earlier attempt.
+  // Fetch two commits, to detect whether an earlier attempt already pushed the Dockerfile.
   withHistory(source, { depth: 2, filter: 'blob:none' }, deps, signal, async (git, folder) => {
     const gitOutput = async (...args: string[]): Promise<string> => (await git(args)).trim()
     const branch = await gitOutput('symbolic-ref', '--short', 'HEAD').catch(() => '')
@@ -38,7 +38,7 @@ export const saveDockerfile = (
     const [head = '', parent = ''] = (await gitOutput('log', '--format=%H')).split('\n')
     const [existingBlob] =
       /[0-9a-f]{40}/.exec(await gitOutput('ls-tree', '--full-tree', 'HEAD', '--', path)) ?? []
-    // An earlier attempt pushed the Dockerfile and then failed.
+    // Reuse the commit if an earlier attempt already pushed this Dockerfile.
     if (parent.startsWith(commit) && existingBlob === blob) return { commit: head, subject }
     if (!head.startsWith(commit))
       throw new AppError('git.failed', `${branch} has new commits since the repository was read.`, {

@@ -44,7 +44,7 @@ interface ProxyContext {
   readonly hasNetwork: boolean
 }
 
-/** Throws `input.invalid` at `node`, or `engine.conflict` if another service conflicts with Traefik. */
+/** Throws `input.invalid` for an unusable node, or `engine.conflict` if another service conflicts with Traefik. */
 function resolveProxyContext(
   { node: hostname }: SetUpProxy,
   { nodes, services, networks }: ClusterState,
@@ -233,7 +233,7 @@ function updateCommands(request: SetUpProxy, spec: RawSpec): string[] {
   ]
 }
 
-/** Throws `input.invalid` at `node`, or `engine.conflict` naming the conflicting service or container. */
+/** Throws `input.invalid` for an unusable node, or `engine.conflict` naming the conflicting service or container. */
 export async function setUpProxy(
   engine: Engine,
   request: SetUpProxy,

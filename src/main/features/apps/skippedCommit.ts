@@ -1,4 +1,4 @@
-// Deploying an older commit is deliberate, so auto-deploy skips the branch's head and waits for a new commit.
+// After a user deploys an older commit, auto-deploy skips the latest commit so that it does not undo that choice.
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence } from '../../core/actions/consequence.ts'

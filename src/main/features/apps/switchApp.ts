@@ -15,10 +15,10 @@ import { localImageName } from './distributeImage.ts'
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from './skippedCommit.ts'
 import type { AppTools } from './tools.ts'
 
-/** Keeps rollbacks fast. A labeled node that does not respond in time is assumed to have the image. */
+/** Short, to keep rollbacks fast. If the check times out, the node is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000
 
-/** Throws `input.invalid` at `image` for an unknown version, or `image.unresolved` if no node has its image. */
+/** Throws `input.invalid` for an unknown version, or `image.unresolved` if no node has its image. */
 export async function switchApp(
   engine: Engine,
   action: ActionOf<'app.switch'>,
@@ -58,7 +58,7 @@ export async function switchApp(
   }
 }
 
-/** Throws the `switchApp` errors that can be detected in advance. */
+/** Describes what `switchApp` will do. Throws any error that can be detected in advance. */
 export async function previewSwitch(
   { app, image }: ActionOf<'app.switch'>,
   engine: Engine,

@@ -53,7 +53,7 @@ export async function syncImages(
     const nodesWithImage = [...digestsByNode]
       .filter(([, digests]) => digests.has(image))
       .map(([node]) => node)
-    // An image runs only on the platform it was built for, so the deploy may have skipped some nodes on purpose.
+    // Copy only to nodes with the same OS and architecture, because the image runs on one platform.
     const [from] = nodesWithImage
     const isCompatible = (node: SwarmNode): boolean =>
       from === undefined

@@ -45,7 +45,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     makeTraefikImage(traefik, pebble === '' ? null : startAuthorities(pebble))
     lab = await labApp()
     tryOn(1, 'docker', 'service', 'rm', 'shop', 'shop-next', 'traefik')
-    // The new certificate authorities would reject accounts from an earlier run.
+    // Delete ACME accounts from earlier test runs, which the new certificate authorities would reject.
     tryOn(1, 'timeout', '60', 'sh', '-c', 'until docker volume rm -f traefik-certificates; do sleep 1; done')
   })
   afterAll(async () => {
@@ -144,7 +144,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     const settled = async (input: ActionInput): Promise<void> => {
       const done = await lab.runToEnd(input)
       expect(done.state, formatOperation(done)).toBe('converged')
-      // The last tasks are still stopping.
+      // Wait for the old tasks to stop.
       await pause(8000)
       expect(traffic.failed, input.kind).toEqual([])
     }
@@ -307,7 +307,7 @@ function startAuthorities(program: string): Authorities {
   return { staging, trusted, certificate: onNode2('cat', '/pebble.pem') }
 }
 
-/** Builds the image that would normally be pulled. Without authorities, ACME requests go to a closed port. */
+/** Builds a local Traefik image. If `authorities` is null, its ACME requests go to a closed port. */
 function makeTraefikImage(program: string, authorities: Authorities | null): void {
   const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
   const folder = mkdtempSync(join(tmpdir(), 'traefik-'))

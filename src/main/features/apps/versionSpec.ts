@@ -18,7 +18,7 @@ export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
   readonly login: string
 }
 
-/** @param before the freshly read record, because settings may have changed during the build */
+/** @param previousRecord must be freshly read, because settings may have changed during the build */
 export function buildAppRecord(
   { image }: BuiltVersion,
   { plan, at, by }: DeployInfo,

@@ -96,7 +96,7 @@ export class CommitWatch {
     }
   }
 
-  /** Checks now. A repository that is being checked is checked again afterward. */
+  /** Starts a poll immediately. Checks that are already in progress are repeated when they finish. */
   checkNow(): void {
     this.#webhookCount++
     this.#startPoll()
@@ -179,7 +179,7 @@ export class CommitWatch {
       // A commit that is about to be deployed automatically does not count as pending.
       const isPending = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
       const isListed = known?.recent[0]?.commit === commit
-      // The list is optional, because the latest commit is already known.
+      // Ignore a failure to list recent commits, because deploying needs only the latest commit.
       const list = !isPending ? [] : isListed ? known.recent : await recent(app, signal).catch(() => [])
       next = { app: app.name, newest: commit, recent: list, readAt, problem }
     } catch (error) {
@@ -217,7 +217,7 @@ export class CommitWatch {
     if (commit === null) return
     const refused = this.#rejected.get(key)
     const isRefused = refused?.commit === commit
-    // The last check failed, so the commit may be outdated.
+    // Do not deploy if the last repository check failed, because the commit may be outdated.
     if (commits.problem !== null && !isRefused) return
     if (isRefused && now - refused.at < RETRY_DELAY_MS) return
     try {
@@ -234,8 +234,8 @@ export class CommitWatch {
 }
 
 /**
- * Returns the commit to deploy automatically, or null. Ignores a commit that the user skipped or that is already
- * claimed, meaning in progress, failed or rolled back. A deploy interrupted by Swarmdeck exiting is retried.
+ * Returns the commit to deploy automatically, or null. Ignores commits that the user skipped or that were
+ * already attempted, unless the attempt was interrupted because Swarmdeck exited.
  */
 export function commitToDeploy(
   { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,

@@ -13,12 +13,12 @@ import { pause } from '../../../shared/util/pause.ts'
 const POLL_INTERVAL_MS = 3000
 /** An app that listens only on other ports for this long is assumed to use the wrong port. */
 const WRONG_PORT_AFTER_MS = 30_000
-/** Without a health check, a task counts as running before it starts listening. */
+/** How long to wait for the port to open. A task without a health check is "running" before it listens. */
 const STARTUP_GRACE_MS = 20_000
 /** Stop watching after this many failed inspections. */
 const MAX_FAILURES = 3
 
-/** The first health check may simply run too early. */
+/** A single failed health check is ignored, because it may have run before the app was ready. */
 const MIN_FAILED_CHECKS = 2
 
 const inspected = z.looseObject({

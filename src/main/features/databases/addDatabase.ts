@@ -59,7 +59,7 @@ const LOW_DISK_BYTES = 2 * 2 ** 30
 const invalid = (field: string, message: string, hint: string): AppError =>
   new AppError('input.invalid', message, { field, hint })
 
-/** Errors: `input.invalid` at `node`. */
+/** Throws `input.invalid` if no matching node is ready and active. */
 function chooseNode(requested: string | undefined, { nodes }: ClusterState, tools: ActionTools): SwarmNode {
   const found = sortNodesByFreeSpace(nodes.values(), getFreeDiskBytes(tools)).find(
     ({ id, hostname }) => requested === undefined || id === requested || hostname === requested,
@@ -76,7 +76,7 @@ function chooseNode(requested: string | undefined, { nodes }: ClusterState, tool
 
 /**
  * Finds the data that a removed database of this name left behind.
- * Errors: `input.invalid` at `name` if the name is taken by something else.
+ * Throws `input.invalid` if a service or an unrelated secret already uses the name.
  */
 async function findRetainedDatabase(
   name: string,
@@ -293,7 +293,7 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // From now on, the service records the data's location instead of the secret.
+        // Clear the secret's labels, because the service now records where the data is.
         if (isRunning && retained !== null)
           await labelObject(
             engine,

@@ -58,7 +58,10 @@ function pointsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): bool
   return url === undefined ? host === name : url.includes(`@${name}:`)
 }
 
-/** Keeps variables that now point elsewhere. @param network the network id, or undefined if it no longer exists */
+/**
+ * Removes the database's network, secret and variables from the app. Keeps variables that point to another host.
+ * @param network the network ID, or undefined if it no longer exists
+ */
 export function withoutAccess(
   spec: RawSpec,
   name: string,
@@ -74,7 +77,7 @@ export function withoutAccess(
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
-/** Errors: `input.invalid` at `prefix` if existing variables would be overwritten. */
+/** Throws `input.invalid` if attaching the database would overwrite existing variables. */
 export function assertVariablesUnused(spec: RawSpec, record: DatabaseRecord): void {
   const taken = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
   if (taken.length > 0)
@@ -88,7 +91,7 @@ interface AttachOptions {
   readonly app: RawService
   readonly name: string
   readonly record: DatabaseRecord
-  /** How this app was attached before. */
+  /** The previous record, if the database was already assigned to this app. */
   readonly former?: DatabaseRecord | undefined
   readonly password: (manager: Engine, signal: AbortSignal) => Promise<string>
 }
@@ -115,7 +118,8 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // A failing app may need a second database to start. Updating twice puts this database in the rollback spec, too.
+    // The app is already failing, perhaps because it needs a second database. Apply the update twice, so that an
+    // automatic rollback keeps this database attached.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
     return {

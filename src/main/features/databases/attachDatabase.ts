@@ -29,7 +29,7 @@ export const readPassword =
     return (await runInContainer(running, `cat ${passwordFile(database.name)}`, failure, signal)).trimEnd()
   }
 
-/** Errors: `engine.notFound`, `engine.conflict` if it is attached to another app, `input.invalid` at `prefix`. */
+/** Errors: `engine.notFound`, `engine.conflict` if another app uses the database, `input.invalid`. */
 async function planAttach(action: ActionOf<'database.attach'>, context: ActionContext) {
   const found = await findDatabase(action.service, context)
   const { name, service, record: before } = found
@@ -102,7 +102,7 @@ export const attach = defineAction<'database.attach'>({
   },
 })
 
-/** Errors: `engine.notFound`, `engine.conflict` if it is not attached. */
+/** Errors: `engine.notFound`, `engine.conflict` if the database is not attached. */
 async function planDetach(service: string, context: ActionContext) {
   const found = await findDatabase(service, context)
   const change = await planAppDetach(found, context)

@@ -35,7 +35,7 @@ export async function readClients(
   }))
 }
 
-/** Errors: `engine.conflict` if a possible writer cannot be stopped. */
+/** Throws `engine.conflict` if a client that could write to the database cannot be stopped. */
 export function clientsToStop(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
   clients: readonly Service[],
@@ -107,7 +107,7 @@ export async function* withClientsStopped<T>(
     const started = (await read()).filter((task) => isAlive(task) || !known.has(task.id))
     if (started.length > 0) conflict.abort(conflictError(started, 'started during the dump'))
   }
-  // Poll, because a job such as a deploy's migration may be gone by the end. The next poll covers a failed one.
+  // Poll during the dump to catch short-lived clients, such as migration jobs. A failed poll is ignored.
   const timer = setInterval(() => void checkClients().catch(() => {}), POLL_INTERVAL_MS)
   try {
     const result = yield* work(AbortSignal.any([signal, conflict.signal]))

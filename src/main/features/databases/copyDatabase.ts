@@ -36,7 +36,7 @@ export const copyDatabase = (
     }
   })
 
-/** A dump that is loaded as a file is uploaded in a tar archive, whose header needs the size in advance. */
+/** Buffers the dump in a temporary file, because uploading it as a tar archive requires its size up front. */
 async function spoolToFile<T>(
   data: AsyncIterable<Uint8Array>,
   load: (data: AsyncIterable<Uint8Array>, bytes: number) => Promise<T>,

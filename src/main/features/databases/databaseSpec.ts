@@ -30,7 +30,7 @@ const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 **
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
   serverConfigs[engine].layout(majorOf(engine, image) ?? '')
 
-/** Needed even in a single-node swarm, because more nodes may join. */
+/** Pins the database to its node. This is needed even in a single-node swarm, because more nodes may join. */
 const nodeConstraint = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
   nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
     ? `node.hostname==${hostname}`
@@ -98,7 +98,7 @@ const mounts = z
   .transform((list) => list ?? [])
 const mountsOf = (spec: RawSpec) => mounts.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
 
-/** Read from the spec, because a restore or a migration may have changed it. Null if the data is not in a volume. */
+/** Returns the name of the data volume in the spec, or null if the data is not in a volume. */
 export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {
   const mount = databaseStorage({ ...spec, Labels: { [backupLabel]: serverConfigs[engine].kind } })?.mount
   return mount?.type === 'volume' ? mount.source : null

@@ -29,7 +29,7 @@ export interface FoundDatabase {
   readonly state: ClusterState
 }
 
-/** Errors: `engine.notFound`, `input.invalid` at `service` if it is not a managed database. */
+/** Errors: `engine.notFound`, `input.invalid` if the service is not a managed database. */
 export async function findDatabase(
   reference: string,
   { engine, tools, signal }: ActionContext,
@@ -74,7 +74,7 @@ type NodeAccess = Pick<ActionTools, 'nodeHost'>
 export const engineOn = async (nodeId: string, tools: NodeAccess, signal: AbortSignal): Promise<Engine> =>
   (await tools.nodeHost(nodeId, signal)).engine(signal)
 
-/** Swarm would replace a missing volume with an empty one. Errors: `engine.notFound`, node connection errors. */
+/** Throws `engine.notFound` if the volume is missing, because Swarm would silently create an empty volume. */
 export async function assertVolumeExists(
   data: StoredData,
   node: SwarmNode,

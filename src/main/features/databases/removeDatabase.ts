@@ -1,4 +1,4 @@
-// Removes a database. If its data is kept, so is its secret, whose labels record where the data is.
+// Removes a database. If the data is kept, the password secret is kept too and labeled with the data's location.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
 import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseRecord.ts'

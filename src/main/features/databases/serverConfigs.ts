@@ -1,16 +1,16 @@
-// How the official image of each database is run: variables, folder and checks. Pure.
+// Environment variables, data folders and health checks for each database's official image.
 import { databaseUser, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
 import type { DatabaseKind } from '../backups/index.ts'
 
 export interface ServerConfig {
   /** Selects the dump and load tools. */
   readonly kind: DatabaseKind
-  /** Variables for the first start. */
+  /** Environment variables that initialize a new database. */
   readonly env: (passwordPath: string) => Readonly<Record<string, string>>
   readonly args?: (passwordPath: string) => string[]
   /** The volume's mount path, and the variables that point the server to it. */
   readonly layout: (major: string) => { readonly folder: string; readonly env?: Record<string, string> }
-  /** Health check. Uses TCP, which the image's setup server does not accept. Passes even if the password changed. */
+  /** The health check command. Connects over TCP, so it fails during initialization. Ignores a wrong password. */
   readonly check: (passwordPath: string) => string
   /** Runs in the upgraded server after the load. Fails unless the app's credentials work. */
   readonly afterLoad: (passwordPath: string) => string
@@ -30,7 +30,7 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
         ? { folder: '/var/lib/postgresql/data', env: { PGDATA: '/var/lib/postgresql/data' } }
         : { folder: '/var/lib/postgresql', env: { PGDATA: `/var/lib/postgresql/${major}/docker` } },
     check: () => `pg_isready -q -h 127.0.0.1 -U ${databaseUser}`,
-    // Connect by hostname, because 127.0.0.1 needs no password. Analyze, because dumps have no planner statistics.
+    // Connect by hostname to test the password, which 127.0.0.1 skips. Then rebuild the query planner statistics.
     afterLoad: (passwordPath) =>
       `PGPASSWORD=$(cat ${passwordPath}) psql -h "$(hostname)" -U ${databaseUser} -d postgres -qc 'SELECT 1' && ` +
       `vacuumdb -U ${databaseUser} --all --analyze-only --quiet`,
@@ -47,7 +47,7 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
     layout: () => ({ folder: '/var/lib/mysql' }),
     check: (passwordPath) =>
       `MYSQL_PWD=$(cat ${passwordPath}) mariadb-admin -h 127.0.0.1 -u ${databaseUser} ping`,
-    // The dump contains the old version's system tables.
+    // Run mariadb-upgrade, because the dump contains the old version's system tables.
     afterLoad: (passwordPath) =>
       `export MYSQL_PWD=$(cat ${passwordPath}); mariadb-upgrade -u root --force --upgrade-system-tables --silent && ` +
       `mariadb -h 127.0.0.1 -u ${databaseUser} -e 'DO 1'`,

@@ -33,7 +33,7 @@ import { nodeWarnings } from './nodeRequirements.ts'
 import { removeVolumeStep } from './removalSteps.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
-/** Errors: `input.invalid` at `image`, `engine.conflict` if it is not running or its clients cannot be stopped. */
+/** Errors: `input.invalid` for a bad image, `engine.conflict` if the database is down or a client cannot stop. */
 async function planUpgrade(
   { service: reference, image }: ActionOf<'database.raise'>,
   context: ActionContext,

@@ -34,7 +34,7 @@ export const contextFromFiles = (files: readonly StackFile[]): BuildContext =>
   )
 
 export interface FolderOptions {
-  /** If omitted, any Dockerfile may be built later, so only .dockerignore applies. */
+  /** The Dockerfile to build. If omitted, Dockerfile-specific ignore files are not applied. */
   readonly dockerfile?: string
   /** Paths to include recursively, regardless of the ignore file. */
   readonly alwaysInclude?: readonly string[]
@@ -88,7 +88,7 @@ export async function contextFromFolder(
       if (!shouldVisit || isUnreadable) continue
       const stat = await lstat(full)
       const isExecutable = each.isDirectory() || index.executables?.has(full) === true
-      // The modes in a checkout depend on the system and the umask, but the image must not.
+      // Use fixed file modes for a Git checkout, so that the image does not depend on the OS or umask.
       const mode = index.executables === null ? archiveMode(stat.mode) : isExecutable ? 0o755 : 0o644
       const target = each.isSymbolicLink()
         ? toPosixPath(await readlink(full), process.platform)
@@ -167,7 +167,7 @@ export async function readContextFile({ entries }: BuildContext, path: string): 
   return decodeTextFile(Buffer.concat(chunks))
 }
 
-/** For a folder that is about to be deleted. Errors: `input.invalid` above 512 MiB. */
+/** Reads all files into memory, so that their folder can be deleted. Throws `input.invalid` above 512 MiB. */
 export async function loadIntoMemory(context: BuildContext): Promise<BuildContext> {
   if (context.bytes > 512 * 1024 ** 2) throw tooLargeError('more than 512 MiB')
   const entries: TarEntry[] = []
@@ -205,7 +205,7 @@ const canRead = (path: string, entry: Dirent): Promise<boolean> =>
     () => false,
   )
 
-/** Keeps all Dockerfiles, because any of them may be chosen later. `applyIgnoreFile` then removes the rest. */
+/** Never ignores Dockerfiles, because the user has not chosen one yet. `applyIgnoreFile` filters them later. */
 const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
   const isExcluded = readDockerignore(text)
   return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && isExcluded(path)

@@ -19,7 +19,7 @@ import type { ImageTools } from './tools.ts'
 
 export type BuildAction = ActionOf<'image.build'>
 
-/** Errors: `input.invalid` if the context has expired or lacks the Dockerfile. The build itself runs in steps. */
+/** Starts the build. Throws `input.invalid` if the build context has expired or lacks the Dockerfile. */
 export async function buildImage(
   engine: Engine,
   action: BuildAction,
@@ -150,8 +150,8 @@ const infoRecord = z.object({
 })
 
 /**
- * Before Docker 23, BuildKit ignores `insecure-registries` and the certificates in /etc/docker/certs.d. It does
- * use images that the daemon has already pulled.
+ * Pulls base images through the daemon if BuildKit may be unable to. Before Docker 23, BuildKit ignores
+ * `insecure-registries` and the certificates in /etc/docker/certs.d.
  */
 async function pullBases(
   engine: Engine,

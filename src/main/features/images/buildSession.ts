@@ -94,7 +94,7 @@ function addMethod(
   return path
 }
 
-/** gRPC treats a bare empty string as a missing message, which would fail the health check and end the session. */
+/** Wraps the string in an object, because gRPC treats an empty string as a missing message. */
 interface TextRequest {
   readonly text: string
 }

@@ -30,12 +30,12 @@ export interface BuildOptions {
   readonly target: string | undefined
   readonly args: Readonly<Record<string, string>>
   readonly image: string
-  /** By registry. Docker Hub's key is `docker.io`. */
+  /** Credentials by registry host. Docker Hub's key is `docker.io`. */
   readonly logins: ReadonlyMap<string, { readonly username: string; readonly password: string }>
   readonly secrets: Readonly<Record<string, string>>
   /** The build node's name, for messages. */
   readonly node: string
-  /** Pulls the base images with credentials. Called if BuildKit has no session to request them through. */
+  /** Pulls the base images in advance. Used if credentials cannot be passed through a BuildKit session. */
   readonly pullBases: () => Promise<void>
 }
 

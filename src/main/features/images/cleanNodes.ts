@@ -65,7 +65,7 @@ async function cleanNode(
   const engine = await host.engine(signal)
   const removed: SpaceItem[] = []
   const kept: string[] = []
-  // Containers first: they hold images, networks and volumes.
+  // Remove containers first, because they keep images, networks and volumes in use.
   for (const kind of ['container', 'image', 'network', 'volume', 'buildCache'] as const) {
     for (const item of plan?.goes.filter((each) => each.kind === kind) ?? []) {
       signal.throwIfAborted()
@@ -110,9 +110,9 @@ async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Pro
     case 'volume':
       return (await removeVolume(engine, id, false, signal)) ? bytes : 0
     case 'image': {
-      // Remove by name, without force. For the last name, Docker checks for containers and deletes the image.
+      // Remove each tag without force. Removing the last tag deletes the image, unless a container uses it.
       let wasRemoved = false
-      // Try the ID last. If the image had names, it is already gone by then.
+      // Finally remove by ID, which covers untagged images.
       for (const reference of [...references, id])
         wasRemoved = (await deletePath(`/images/${reference}`)) || wasRemoved
       return wasRemoved ? bytes : 0

@@ -1,4 +1,4 @@
-// Holds values that are too large to send twice in memory, under an ID, for up to an hour.
+// An in-memory store for large values, such as build contexts. Entries expire after an hour.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 

@@ -1,4 +1,4 @@
-// Merges the images of all nodes into one list, and works out what needs each image on each node.
+// Merges the images of all nodes into one list, with the services and containers that use each image.
 import type { Image, ImageNeed, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
@@ -28,7 +28,7 @@ export interface NodeResult {
   readonly answer: NodeContents
 }
 
-/** Limits the response size: the services listed per image are divided among the nodes, with a minimum each. */
+/** Limits the response size. Each node gets an equal share of this many service entries per image. */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10
 
@@ -117,7 +117,7 @@ const latest = (times: readonly string[]): string | null => {
 
 const isSame = (one: string, other: string): boolean => toFamiliarImage(one) === toFamiliarImage(other)
 
-/** After an update that keeps the image, Docker's PreviousSpec no longer has the previous image, so use the history. */
+/** Finds the previous image in the usage history. PreviousSpec loses it after any unrelated service update. */
 function findPreviousImage(current: string, uses: readonly ImageUse[]): string | null {
   const others = uses.filter((use) => !isSame(use.image, current))
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null

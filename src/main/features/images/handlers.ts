@@ -26,7 +26,7 @@ export const imagesHandlers = ({ clusters, tools, newer }: ImageHandlerDeps): Ha
   },
 })
 
-/** Uses an engine label, so that it works for any type of connection. */
+/** Detects the demo swarm by an engine label, which works for any type of connection. */
 const isDemo = ({ nodes }: ClusterState): boolean =>
   [...nodes.values()].some(({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true')
 

@@ -14,7 +14,7 @@ import type { RegistryReader } from './registryReader.ts'
 /** `hadLogin` lets a failed lookup be retried as soon as credentials are added. */
 const storedTag = newerTag.extend({
   hadLogin: z.boolean(),
-  /** Missing in entries of earlier releases, whose `tag` was offered without a check of its build date. */
+  /** Whether the build date of `tag` was verified. Missing in entries saved by earlier releases. */
   isChecked: z.boolean().optional(),
 })
 type StoredTag = z.infer<typeof storedTag>
@@ -47,10 +47,10 @@ export interface NewerTagDeps {
 }
 
 const DAY_MS = 24 * 3_600_000
-/** An outage or a rate limit may end soon, so these failures are retried sooner. */
+/** Retry delay for temporary failures, such as an outage or a rate limit. */
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
-/** An older version that is still maintained is often rebuilt after the newest one. */
+/** How much older a newer version's build may be. Maintained older versions are often rebuilt more recently. */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3
 
@@ -102,7 +102,7 @@ export async function* findNewerTags(
         const list = lists.get(key) ?? registry.tags(repository, credentials, signal)
         lists.set(key, list)
         const offers = newestVersions(tag ?? '', await list, path)
-        // Build dates only refine the offer, so a failed request does not hide it.
+        // If a build date cannot be read, suggest the version anyway.
         const builtAt = (each: string) =>
           registry.builtAt(repository, each, credentials, signal).catch(() => null)
         const before = store.get(image)
@@ -128,8 +128,9 @@ export async function* findNewerTags(
 }
 
 /**
- * Some repositories keep old images under high numbers, so a new major version must not be much older than the current one.
- * @param offeredBefore is not checked again, because reading a build date counts as a pull on Docker Hub
+ * Picks the version to suggest. Skips major versions that were built long before the current version, because
+ * some repositories have obsolete images with high version numbers.
+ * @param previousSuggestion is not checked again, because reading a build date counts as a Docker Hub pull
  */
 async function pickOffer<Offer extends { readonly tag: string; readonly step: NewerTag['step'] }>(
   current: string,

@@ -15,13 +15,13 @@ import { latestUses, type ImageUse } from '../../core/store/imageUses.ts'
 import { readNodeContents, type NodeContents } from './nodeContents.ts'
 
 export interface ReadImagesDeps {
-  /** The manager. */
+  /** The Docker client of a manager node. */
   readonly engine: Engine
   readonly state: ClusterState
   readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses'>
 }
 
-/** These are generous because full disks are slow, and measuring volumes scans every file. */
+/** The timeouts are long because full disks are slow, and measuring volumes scans every file. */
 const TIMEOUT_MS = 60_000
 const SIZED_TIMEOUT_MS = 180_000
 
@@ -77,7 +77,7 @@ const hostnameIn =
   (id: string): string | undefined =>
     state.nodes.get(id)?.hostname
 
-/** An active task counts as a use now. Exited containers can show uses that the task history has dropped. */
+/** Lists when each image was last used. Includes exited containers, whose tasks may have left the history. */
 const usesIn = (
   { tasks, containers, endedAt }: NodeContents,
   nameOf: (serviceId: string) => string,

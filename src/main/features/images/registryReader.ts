@@ -13,7 +13,7 @@ export interface Repository {
 
 /** Errors: `registry.refused`, `registry.unreachable`, `timeout`. They never contain a password or token. */
 export interface RegistryReader {
-  /** The whole list. Some registries list the oldest tags first, so a part of it would be misleading. */
+  /** Lists all tags. A partial list could miss the newest version, because some registries list old tags first. */
   tags(repository: Repository, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
   /** Returns null if the registry does not report a digest. */
   digest(
@@ -127,7 +127,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         platform === undefined ? top : manifest.parse(await read(`manifests/${platform.digest}`))
       if (config === undefined) return null
       const builtAt = Date.parse(imageConfig.parse(await read(`blobs/${config.digest}`)).created ?? '')
-      // Reproducible builds claim a date in 1970 or 1980.
+      // Ignore the placeholder dates (1970 or 1980) that reproducible builds use.
       return builtAt > Date.UTC(2013, 0) ? builtAt : null
     },
   }

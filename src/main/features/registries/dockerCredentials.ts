@@ -32,13 +32,13 @@ export interface DockerCredentialEntry {
   readonly source: 'dockerConfig' | 'helper'
   /** The helper's name, the path of config.json, or the environment variable. */
   readonly from: string
-  /** Why the helper failed, as a clause. Null if it did not fail. */
+  /** The credential helper's error message, or null. */
   readonly trouble: string | null
 }
 
 export interface CredentialLookup {
   readonly login: RegistryAuthConfig | null
-  /** Why the helper failed, as a clause. Null if it did not fail. */
+  /** The credential helper's error message, or null. */
   readonly trouble: string | null
 }
 
@@ -55,7 +55,7 @@ export const toAuthAddress = (server: string): string => (server === 'docker.io'
 
 export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
-  // Contains a config.json. The CLI reads only its `auths`, which take precedence over the file's.
+  // This variable holds config.json content. Its `auths` take precedence over the file, as in the Docker CLI.
   const variable = 'DOCKER_AUTH_CONFIG'
   const envConfig = parseConfig(deps.env[variable] ?? '')
   return {
@@ -178,7 +178,7 @@ interface HelperDeps extends Pick<AppDeps, 'homeDir' | 'env'> {
   readonly timeoutMs?: number
 }
 
-/** `value` is null if nothing was found. If the helper failed, `trouble` gives the reason as a clause. */
+/** `value` is null if nothing was found. If the helper failed, `trouble` is the error message. */
 interface HelperResult<T> {
   readonly value: T | null
   readonly trouble: string | null

@@ -1,5 +1,5 @@
-// Decides which stored credentials a service keeps if an update supplies none. Docker would send them to the
-// new image's registry, whichever it is, so they are kept only if the registry is the same.
+// Decides whether a service keeps its stored registry credentials during an update. They are dropped if the
+// registry changes, because Docker would otherwise send them to the new registry.
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 

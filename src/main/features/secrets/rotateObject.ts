@@ -180,7 +180,7 @@ function moveServiceStep(
           }
         }
         for (;;) {
-          // A job that fails or takes hours must not keep the other services on the old version.
+          // Do not wait for jobs: a slow or failing job must not block the rotation of other services.
           const result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
           // Docker has accepted the update and will finish it even though the rotation stopped.
           if (result === null) {

@@ -12,7 +12,7 @@ export interface AffectedService {
   readonly id: string
   readonly name: string
   readonly stack: string | null
-  /** Its references to versions other than `to`. Empty if it already uses `to` but that update is paused. */
+  /** The service's references to old versions. Empty if it only needs to resume a paused update. */
   readonly uses: ReadonlyArray<{ readonly from: string; readonly user: ObjectUser }>
 }
 
@@ -48,8 +48,8 @@ export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<reado
   Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
 
 /**
- * Moves the services that use the requested object or a version rotated from the same original. If the object
- * is also the target version, the services of all similarly named versions move.
+ * Plans to update every service that uses the secret or config, or another rotation of it. If the requested
+ * object is itself the target version, services that use any version with the same base name are updated.
  * Errors: `engine.notFound`, `input.invalid` if the object cannot be rotated.
  * @param all every object of this kind
  */
@@ -85,7 +85,7 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))
   const affected = findAffectedServices(others, existing)
   const moving = new Set(affected.map(({ name }) => name))
-  // A moved service rolls back to its current version. Any other service may still need an older version.
+  // Keep old versions that a service outside this rotation still needs for a rollback.
   const pruned = others
     .slice(action.keep)
     .filter((each) => hasSameOrigin(each) && each.rollbacks.every((name) => moving.has(name)))

@@ -30,7 +30,7 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = depsFor(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // A pin would leave tasks pending if the nodes with the data cannot hold them all.
+  // Do not pin a service if its replicas do not all fit on the nodes with its data: tasks would stay pending.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

@@ -177,7 +177,7 @@ describe('a change to a service with data', () => {
     const last = { nodes: ['id-node2'], stoppedWith: dataSettings(specOf()) }
     const recorded = await assess({ ...old, last, volumes: { node1: {}, node2: {} } })
     expect(recorded).toMatchObject({ location: { nodes: ['id-node2'] }, risks: [] })
-    // A restore moved it to node1 while it was stopped.
+    // A restore moved the stopped service to node1.
     const moved = {
       before: specOf({ replicas: 0, constraints: ['node.hostname==node1'] }),
       after: onNode('node1'),

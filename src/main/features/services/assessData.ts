@@ -1,4 +1,4 @@
-// Reads where the data of some services is, and evaluates changes to them. Services without volumes cause no request.
+// Locates each service's volumes and checks whether a spec change would separate the service from its data.
 import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
@@ -20,14 +20,14 @@ import {
 } from './dataRisk.ts'
 import { specFacts } from './specFacts.ts'
 
-/** Where a service ran when Swarmdeck last changed it. Swarm forgets that when it deletes the tasks. */
+/** The nodes a service ran on when Swarmdeck last changed it. Saved because Swarm deletes old tasks. */
 export interface LastLocation {
   readonly nodes: readonly string[]
-  /** The service's `dataSettings`, if that change stopped it. `nodes` is valid as long as they still match. */
+  /** The `dataSettings` at the time the service was stopped. `nodes` is stale if they have changed since. */
   readonly stoppedWith?: string | undefined
 }
 
-/** A restore or migration of a stopped service changes these, and with them the location of its data. */
+/** A fingerprint of the service's volumes and constraints, used to detect a restore or migration. */
 export const dataSettings = (spec: Json): string =>
   stableStringify([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
 
@@ -78,14 +78,14 @@ async function assess(
   const found =
     replicaCount(change.before) === 0
       ? await locateStopped(change, last, deps)
-      : // Tasks that keep failing push the last one that ran out of the task history.
+      : // Fall back to the saved location, because failed tasks can push the last working task out of the history.
         (locateData(tasks) ?? (last && { nodes: last.nodes, mounts: [] }))
   const location =
     found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
   if (location === null) return null
   let volumes = replicaCount(change.before) === null ? [] : localData(change, location)
   if (findMove({ ...change, isPinned: false }, location, volumes, deps.nodes) !== null) {
-    // The spec of an external volume does not say that it is a share.
+    // Inspect the volumes, because the spec does not show whether an external volume is a network share.
     const seen = [...(await deps.readVolumes(volumes, location.nodes)).values()].flat()
     volumes = volumes.filter((name) => {
       const found = seen.filter((volume) => volume.name === name)
@@ -96,7 +96,7 @@ async function assess(
   return { change, location, volumes, risks: [...findSwaps(change, location), ...(move ? [move] : [])] }
 }
 
-/** Removing a node deletes its tasks, so a constraint that names it may be the only trace. */
+/** Finds a constraint that pins the service to a removed node. Docker deletes that node's task history. */
 function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
   const missing = specFacts(before).constraints.find(
     (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),

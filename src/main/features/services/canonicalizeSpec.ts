@@ -14,7 +14,7 @@ import {
 /** Network names by ID. */
 export type NetworkNames = ReadonlyMap<string, string>
 
-/** In these maps, an empty value is still a value. */
+/** Empty values in these maps are meaningful and must not be removed. */
 const userDefinedMaps = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls'])
 /** For these keys, an empty object differs from a missing one. */
 const keepIfEmpty = new Set([
@@ -85,7 +85,7 @@ export function canonicalizeSpec(spec: Json, networks: NetworkNames): Json {
   if (isRecord(result['EndpointSpec']) && Object.keys(result['EndpointSpec']).length === 0) {
     result = withPath(result, ['EndpointSpec'], undefined)
   }
-  // Docker treats a missing restart policy and an explicit default as different, and restarts tasks for it.
+  // Keep an explicit default restart policy, because Docker restarts tasks if it is added or removed.
   if (isRecord(getPath(spec, 'TaskTemplate', 'RestartPolicy'))) {
     const condition = ['TaskTemplate', 'RestartPolicy', 'Condition']
     result = withPath(result, condition, getPath(result, ...condition) ?? 'any')

@@ -36,7 +36,8 @@ export async function changeServiceAndFile(
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
-  // Even an identical update overwrites PreviousSpec, which a rollback needs. Image rules make their own comparison.
+  // Skip no-op updates from automation rules, because any update overwrites the spec that a rollback restores.
+  // Image update rules already check for this.
   if (
     context.tools.caller.ruleId !== undefined &&
     action.kind !== 'service.image' &&

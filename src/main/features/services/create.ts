@@ -81,7 +81,7 @@ export async function createService(
   }
 }
 
-/** Like the CLI, send IDs, so that a network created later with the same name has no effect. */
+/** Resolves the name to an ID, as the Docker CLI does, in case another network later gets the same name. */
 async function resolveNetworkId(
   engine: Engine,
   name: string,

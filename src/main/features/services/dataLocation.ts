@@ -29,7 +29,7 @@ const taskRecord = z
     hasContainer: (raw.Status?.ContainerStatus?.ContainerID ?? '') !== '',
     mounts: raw.Spec?.ContainerSpec?.Mounts ?? [],
   }))
-/** Unlike `Task`, this has the mounts that the task was created with. */
+/** A task together with the mounts that it was created with. */
 export type MountedTask = z.output<typeof taskRecord>
 
 export interface DataLocation {
@@ -37,7 +37,7 @@ export interface DataLocation {
   readonly nodes: readonly string[]
   /** The mounts that were last in use; empty if that is not known. */
   readonly mounts: Mounts
-  /** Several nodes have the volume, and nothing says which one is current. */
+  /** True if several nodes have the volume and it is unknown which copy is current. */
   readonly isAmbiguous?: boolean
 }
 

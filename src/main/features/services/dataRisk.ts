@@ -1,4 +1,4 @@
-// Decides whether a change would separate a service from its data. `assessData.ts` gathers the inputs.
+// Decides whether a change would separate a service from its data. `assessDataRisks.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { getPath, stableStringify, type Json } from '../../../shared/util/json.ts'
@@ -49,7 +49,7 @@ export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataL
       [used, mountAt(current, used.Target)].some((each) => each?.Source === next.Source)
     )
       return []
-    // Two names for one share.
+    // Both volumes point to the same network share, so the data is unchanged.
     if (addressOf(used) !== null && addressOf(used) === addressOf(next)) return []
     return {
       service: name,
@@ -68,8 +68,8 @@ export function localData({ before, after }: SpecChange, { mounts }: DataLocatio
 }
 
 /**
- * @param volumes the local volumes at stake
- * @param nodes as they are after the change
+ * Returns a risk if the change could move the service away from its local volumes, or null.
+ * @param nodes the nodes as they will be after the change
  */
 export function findMove(
   change: SpecChange,
@@ -95,7 +95,7 @@ export function findMove(
     const reason = whyUnusable(nodes.get(id), change, eligible, location.nodes.length)
     return reason === null ? [] : [{ id, reason }]
   })
-  // With new constraints, a node that is unavailable now takes the task when it returns.
+  // If the constraints change, include unavailable nodes: they can receive the task once they are back.
   const targets = changesConstraints(change)
     ? all.filter((node) => meetsConstraints(node, constraints)).map(({ id }) => id)
     : eligible
@@ -103,7 +103,7 @@ export function findMove(
   if (first !== undefined && targets.some((id) => !lost.some((each) => each.id === id))) {
     return risk(
       `${name} would start on another node, without ${data(lost.map(({ id }) => id))}.`,
-      `${first.reason}. A local volume does not move with a task, so it starts with empty or old data. To take the data along, restore a backup on another node or migrate the volume to a share.`,
+      `${first.reason}. A local volume does not move with a task, so it starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a share.`,
     )
   }
   if (!startsTasks(change) || first !== undefined) return null
@@ -170,7 +170,9 @@ export function dataLeftBehindError(
     'data.leftBehind',
     `${service} now runs on ${nodeNames(runsOn, nodes)} with an empty or old volume. Its data is still on ${nodeNames(dataNodes, nodes)}.`,
     {
-      ...(home && { hint: `To return it to its data, add the constraint ${constraintFor(home, nodes)}.` }),
+      ...(home && {
+        hint: `To move the service back to its data, add the constraint ${constraintFor(home, nodes)}.`,
+      }),
       details: { service, dataNodes, runsOn },
     },
   )

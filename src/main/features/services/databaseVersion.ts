@@ -17,7 +17,7 @@ import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 const labels = z.record(z.string(), z.string()).catch({})
 const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
 
-/** Returns `after`. Errors: `input.invalid` on `image`; `details.raise` has the input for the upgrade action. */
+/** Returns `after`, or throws `input.invalid` (with `details.raise`) if the database's major version changes. */
 export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   const engine = engineOf(before)
   if (engine === undefined) return after
@@ -40,7 +40,7 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   )
 }
 
-/** Errors: `input.invalid` on `service` if a rollback would silently bring back older data. */
+/** Throws `input.invalid` if a rollback would switch a database to another version's volume. */
 export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
   const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
   const isOtherData = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
@@ -58,9 +58,9 @@ export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
 interface Versioning {
   /** How many leading numbers of a version make up the major version. */
   readonly majorParts: 1 | 2
-  /** Versions before this one need two numbers instead. */
+  /** Below this version, the major version has two parts, as in PostgreSQL 9.6. */
   readonly twoPartsBefore?: number
-  /** A tag that names a major version. */
+  /** An example tag for error messages. */
   readonly example: string
   readonly isPostgres?: true
   /** The leading number of the tag is an extension's version, as in `0.8.1-pg17`. */
@@ -69,7 +69,7 @@ interface Versioning {
 
 const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
 const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
-/** MySQL 8.0 and 8.4, MariaDB 11.4 and 11.8, and MongoDB 8.0 and 8.2 each need an upgrade of the data. */
+/** For MySQL, MariaDB and MongoDB, the second number is part of the major version: 8.0 to 8.4 migrates data. */
 const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
 const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
 const BY_KIND = {
@@ -80,7 +80,7 @@ const BY_KIND = {
   redis: { majorParts: 1, example: '8' },
 } as const satisfies Record<string, Versioning>
 
-/** Images that the backup feature does not recognize, or that have their own versioning. Matched by path. */
+/** Versioning rules by image path, for databases that `databaseKindOf` misses or that use a different scheme. */
 const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
   [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
   [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],
@@ -110,7 +110,7 @@ function readMajor(versioning: Versioning, image: string): string | null {
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   const numbers = (suffix ?? (versioning.isExtension ? undefined : leading))?.split('.') ?? []
   const first = Number(numbers[0])
-  // A lower number is the version of something that is built on PostgreSQL.
+  // A number below 9 is not a PostgreSQL version, but the version of a product built on it.
   if (versioning.isPostgres && first < 9) return null
   const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
   return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')
@@ -120,9 +120,9 @@ const exampleImage = (image: string, { example }: Versioning): string =>
   `${image.replace(/:[^:/]+$/, '')}:${example}`
 
 /**
- * For unattended work: returns an error if the new image changes, or may change, the major version of a database.
- * Its code is `input.invalid`, with `details.majorVersion`.
- * @param image as it would be sent, with its digest
+ * Checks an automatic update. Returns an `input.invalid` error with `details.majorVersion` if the new image may
+ * change a database's major version.
+ * @param image the new image, including its digest
  */
 export function checkMajorVersion(before: RawSpec, image: string): AppError | null {
   const current = imageOf(before)
@@ -139,7 +139,7 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
       'input.invalid',
       `${before.Name} was not updated: ${withoutDigest(image)} would change the database from major version ${from} to ${to}.`,
       {
-        hint: 'Back up the data and upgrade the database yourself, or use a tag of the major version it runs.',
+        hint: 'Back up the data and upgrade the database yourself, or use a tag with its current major version.',
         details,
       },
     )
@@ -155,8 +155,8 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
 }
 
 /**
- * For unattended work that starts new tasks. Without a digest, a node pulls the tag again for each task, so a floating tag can
- * bring another major version. A job is exempt, because it uses the image for a client such as pg_dump.
+ * Returns an error if a database uses a tag such as `latest` without a digest, because any new task could pull a
+ * different major version. Jobs are exempt, because they only run a client such as pg_dump.
  */
 export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError | null {
   const image = imageOf(spec)
@@ -173,7 +173,7 @@ export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError
   )
 }
 
-/** Limits how far an update to the newest version goes, so that a database stays within its major version. */
+/** Restricts an automatic update to patch versions if a minor update would change a database's data format. */
 export function limitUpdateStep(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
   const image = imageOf(spec)
   const versioning = findVersioning(spec, image)

@@ -88,7 +88,7 @@ function undoOf(
   const restoresAll = reversed.length === changes.length && isSame(applyEdits(after, reversed, names), before)
   if (!restoresAll) return { kind: 'service.rollback', service }
   const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
-  // By the time of the undo, the service may no longer have credentials for the previous registry.
+  // Resend credentials if the registry changed, because the service no longer has the previous ones.
   return { kind: 'service.edit', service, changes: reversed, withRegistryAuth: previous !== next, stackFile }
 }
 

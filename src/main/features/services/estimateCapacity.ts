@@ -17,7 +17,7 @@ export interface CapacityEstimate {
   readonly eligible: readonly SwarmNode[]
   /** Eligible nodes with capacity for at least one more task. */
   readonly available: readonly SwarmNode[]
-  /** Why no more tasks can be placed: one clause per node. */
+  /** For each eligible node, the reason that it cannot take another task. */
   readonly reasons: readonly string[]
 }
 

@@ -1,5 +1,5 @@
-// Runs a command in one running task of a service, or in all of them. The command line and the output can hold secrets:
-// only `result` of a step carries output, and no title, detail, log line or error quotes either.
+// Runs a command in one or all running tasks of a service. The command and its output may contain secrets, so
+// they never appear in titles, logs or errors. Output is returned only in a step's `result`.
 import { stripVTControlCharacters } from 'node:util'
 import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared/actions/exec.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
@@ -79,7 +79,7 @@ function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   }
 }
 
-/** Errors: the first node's, if none of the nodes tried is reachable. */
+/** Returns the first task whose node is reachable. If there is none, throws the first connection error. */
 async function firstReachable(
   targets: readonly Target[],
   tools: NodeAccess,
@@ -127,7 +127,7 @@ class OutputTail {
     const text = stripVTControlCharacters(this.#bytes.toString('utf8'))
       .replace(/\r+\n?/g, '\n')
       .replace(/[^\P{Cc}\n\t]/gu, '')
-    // The cut may have split a character.
+    // Drop a partial UTF-8 character left by truncation.
     return { output: this.#truncated ? text.replace(/^\uFFFD+/, '') : text, truncated: this.#truncated }
   }
 }
@@ -188,7 +188,7 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
 
 const withoutPeriod = (sentence: string): string => sentence.replace(/\.$/, '')
 
-/** @param mayBeRunning holds the targets in which the command is not known to have ended */
+/** @param mayBeRunning updated with the tasks in which the command may still be running */
 async function* runInTargets(
   action: ExecAction,
   targets: readonly Target[],
@@ -254,7 +254,7 @@ async function* runInTargets(
     const state = failure === null ? 'done' : failure.code === 'cancelled' ? 'skipped' : 'failed'
     update(state, hasExited ? `Exit code ${exitCode}` : line, exitCode)
     if (failure !== null) failures.push(failure)
-    // The operation logs its final line itself.
+    // For a single task, skip the log line, because the operation's final message repeats it.
     yield report(line, targets.length > 1 ? [line] : [])
   }
   const failed = failures.filter(({ code }) => code !== 'cancelled')
@@ -264,7 +264,7 @@ async function* runInTargets(
     yield { ...report(detail, [detail]), state: 'converged' }
     return
   }
-  // The tray would show "0 of 2 failed".
+  // Clear the progress count, which the operations tray would misleadingly show as "0 of 2 failed".
   yield { ...report('Finishing'), progress: null }
   if (failure === undefined) throw new AppError('cancelled', 'Canceled before the command ran in every task.')
   if (targets.length === 1 || failed.length === 0) throw failure

@@ -1,4 +1,4 @@
-// Guards rules that replace a service's tasks as a side effect, such as drains and backups.
+// Blocks automatic drains and backups from restarting a database whose tag could pull a new major version.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
@@ -14,7 +14,7 @@ export async function refuseFloatingDatabases(
 ): Promise<void> {
   for (const id of new Set(serviceIds)) {
     const raw = await readService(engine, id, signal).catch((error: unknown) => {
-      // Tasks outlive a removed service for a moment.
+      // Ignore a service that was just removed but whose tasks are still listed.
       if (error instanceof AppError && error.code === 'engine.notFound') return null
       throw error
     })

@@ -73,8 +73,8 @@ export async function prepareImage(
 }
 
 /**
- * Like the Docker CLI, a manual update continues after a failed lookup: the image may exist only on the nodes, or only the
- * service may have the credentials. That does not apply if the current digest shows that the service pulls from this registry.
+ * Throws if the image lookup failed and the service is known to pull from that registry. Other failed lookups are
+ * allowed, as in the Docker CLI: the image may exist only on the nodes, or need the service's own credentials.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)
@@ -148,14 +148,15 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
   }
 }
 
-/** The preview does not look up the digest: it is repeated every few seconds, and Docker Hub counts each lookup as a pull. */
+/** Does not look up the digest, because previews refresh often and Docker Hub counts each lookup as a pull. */
 function describeRestart(action: ImageAction, context: ServiceContext, isSameTag: boolean): Consequence[] {
   const current = imageOf(context.raw.Spec)
   const restart = describeRollingUpdate(context, specFacts(context.raw.Spec).update)
   const [first, ...rest] = restart
   if (first === undefined || (!isSameTag && toFamiliarImage(action.image) !== current)) return restart
   if (parseImage(current).digest === null) {
-    const detail = 'Run this once now to record it. Until then, a rule cannot detect a new build of this tag.'
+    const detail =
+      'Run this update once to record the digest. Until then, a rule cannot detect a new build of this tag.'
     return [consequence('warn', 'The service was deployed without a digest.', detail), ...restart]
   }
   // Docker starts a job again after any update, even one that changes nothing.
@@ -231,10 +232,10 @@ async function runAsRule(
   if (reason !== null) return unchanged(action, service, reason)
 
   await tools.guardData?.([{ id, name: spec.Name, before: spec, after: spec, restarts: true }])
-  // `from` refuses the update if a release arrived while the registry was being read.
+  // Setting `from` makes the update fail if someone changed the image during the registry lookup.
   const accepted = await send({ ...action, service: id, from: action.from ?? current }, prepared, context)
   const { image: sent } = prepared.resolved
-  // Saved now, so that the next run also notices a rollback that happens while Swarmdeck is not running.
+  // Save the image now, so that the next run detects a rollback even if Swarmdeck exits during the update.
   tools.imageRule?.remember(requested.service, { lastImage: sent })
   return {
     ...accepted,
@@ -297,7 +298,7 @@ async function withTargetImage(
 function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
   const [previous, next] = [imageOf(before), imageOf(after)]
   if (previous === next || previous === '') return null
-  // By the time of the undo, the service may no longer have credentials for the previous registry.
+  // Resend credentials if the registry changed, because the service no longer has the previous ones.
   const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
   return {
     kind: 'service.image',

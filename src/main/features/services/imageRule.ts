@@ -1,4 +1,4 @@
-// Decides whether a rule may change a service's image. When it cannot be sure, it throws and nothing is sent.
+// Decides whether an automation rule may update a service's image. If in doubt, it blocks the update.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
@@ -22,14 +22,14 @@ const repositoryOf = (image: string): string => tagOf(image).replace(/:[^:/]+$/,
 const previousImageOf = ({ PreviousSpec: spec }: RawService): string => (spec ? imageOf(spec) : '')
 const describeImage = (image: string): string => image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, '$1')
 
-/** An entry of `except` without a digest stands for every build of its tag. */
+/** An `except` entry without a digest matches every build of its tag. */
 const matches = (entry: string, image: string): boolean =>
   digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
 
 /**
  * Records image changes made outside the rule since its last run.
  * @returns the action with the updated `except` list
- * @throws AppError `engine.conflict` if the rule names a tag and would revert a release
+ * @throws AppError `engine.conflict` if the rule's fixed tag would undo a newer deploy
  */
 export function observeService(action: ImageAction, service: RawService, rule?: ImageRule): ImageAction {
   const current = imageOf(service.Spec)
@@ -43,7 +43,7 @@ export function observeService(action: ImageAction, service: RawService, rule?: 
     )
   const { lastImage, except = [] } = action
   if (lastImage === current) return action
-  // Someone replaced that image or Docker rolled it back. Either way, the rule must not bring it back.
+  // Exclude the last known image from future updates, because it was replaced manually or rolled back.
   const rejected = lastImage !== undefined && digestOf(lastImage) !== null ? lastImage : undefined
   rule?.remember(action.service, { lastImage: current, ...(rejected !== undefined && { rejected }) })
   return rejected === undefined ? action : { ...action, except: [...except, rejected] }
@@ -57,7 +57,7 @@ function wouldRevertRelease(
   const current = imageOf(service.Spec)
   if (matches(image, current)) return false
   if (lastImage !== undefined) return tagOf(lastImage) !== tagOf(current)
-  // The rule comes from an earlier release, or was saved while the cluster was unreachable.
+  // `lastImage` is missing if the rule was saved by an older Swarmdeck, or while the cluster was unreachable.
   const previous = previousImageOf(service)
   if (rule?.hasSucceeded === true || (previous !== '' && matches(image, previous))) return true
   const isUpgrade =
@@ -67,8 +67,8 @@ function wouldRevertRelease(
 }
 
 /**
- * @param action as `observeService` returned it
- * @returns why nothing is sent, or null if the rule may roll out the image
+ * @param action the result of `observeService`
+ * @returns the reason to skip the update, or null if it can proceed
  * @throws AppError `image.unresolved`, `engine.conflict`, `operation.failed`; `input.invalid` for a database's major version
  */
 export async function findReasonToSkip(
@@ -93,7 +93,7 @@ export async function findReasonToSkip(
         : {},
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
-    // A task that finishes soon and is not restarted also pauses an update, although nothing is wrong.
+    // Docker also pauses an update when a one-off task exits normally. Do not report that as a failure.
     if (state === 'paused' && (isExcepted || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',
@@ -106,7 +106,7 @@ export async function findReasonToSkip(
   }
   if (digestOf(current) === null && tagOf(image) === tagOf(current)) {
     if (action.newest === 'patch' || action.newest === 'minor') return `${name} has no newer version`
-    // A rollback would not help either: the nodes would pull the same tag, and with it the failing image.
+    // Without a digest, the update could not be rolled back: the nodes would pull the new build again.
     throw new AppError(
       'image.unresolved',
       `${name} was not updated: it was deployed without a digest, so it is unknown whether ${tagOf(image)} has changed.`,
@@ -122,7 +122,7 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so only the failed tasks still name the image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // If the rule itself replaced the previous image, the publisher has moved the tag back on purpose.
+  // Skip the previous image unless this rule replaced it. In that case, the publisher reverted the tag.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcepted || hasFailed || wasReplaced) {
@@ -138,7 +138,7 @@ export async function findReasonToSkip(
   if (majorChange !== null) throw majorChange
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
-    // A one-time rule is removed after a success, and would never update the job.
+    // Fail a one-time rule instead of skipping. A skip counts as success, which would delete the rule.
     if (context.tools.imageRule?.isOneTime !== true) return reason
     throw new AppError('engine.conflict', `${reason}.`, {
       hint: 'Run the rule again when the job has finished.',

@@ -164,7 +164,7 @@ test('an update to the same tag does not promise a restart', () => {
   const pinned = spec({ TaskTemplate: { ContainerSpec: { Image: `web:1@sha256:${'a'.repeat(64)}` } } })
   const tones = (preview: ReturnType<typeof imagePreview>) => preview.consequences.map(({ tone }) => tone)
   expect(tones(imagePreview(action, createContext({ spec: pinned })))).not.toContain('busy')
-  // Recording the digest of a service that has none restarts it.
+  // Adding a digest to the image restarts the service.
   expect(tones(imagePreview(action, createContext()))).toContain('busy')
 })
 

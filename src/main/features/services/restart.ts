@@ -25,8 +25,8 @@ import { specFacts } from './specFacts.ts'
 export type RestartAction = ActionOf<'service.restart'>
 
 /**
- * Errors if it is unattended: `operation.failed` if no task would start or the service may be a stopped server,
- * `input.invalid` for a database with a floating tag.
+ * If `isUnattended` is set, throws `operation.failed` for a service that is scaled to 0 and not labeled as a job,
+ * and `input.invalid` for a database whose tag does not pin a major version.
  */
 export async function restartService(
   engine: Engine,
@@ -70,8 +70,7 @@ export function specForRestart(raw: RawService): RawSpec {
     ...spec,
     Labels: { ...service.labels, [RUN_ONCE_LABEL]: 'true' },
     Mode: replicas === null ? mode : { ...mode, Replicated: { Replicas: replicas } },
-    // Docker treats a task that exits early as a failed update. It would skip the other tasks, or roll back and
-    // run again.
+    // Docker treats a task that exits early as a failed update. These settings keep it from pausing or rolling back.
     UpdateConfig: { ...update, Parallelism: 0, FailureAction: 'continue' },
   }
 }
@@ -143,7 +142,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
         : [
             consequence(
               'warn',
-              `If ${name} is a server, scale it up instead.`,
+              `If ${name} is a long-running service, scale it up instead.`,
               `A rule runs it only while it has the label ${RUN_ONCE_LABEL}=true.`,
             ),
           ]),

@@ -81,8 +81,8 @@ export async function applyObject(
           cause: error,
         })
       }
-      // Either an earlier attempt lost its response, or someone is deploying the same stack with another value.
-      // Only Docker can compare the two values, which it does on an update.
+      // The object may be from an earlier attempt or a concurrent deploy. Continue with an update, which Docker
+      // rejects if the stored value differs.
     }
   }
   const { id } = existing

@@ -70,7 +70,7 @@ async function create(
   } catch (error) {
     if (!isNameTaken(error)) throw toSwarmError(error, `service ${wanted.name}`)
     const live = await readService(engine, wanted.name, signal)
-    // Either an earlier attempt lost its response, or someone else deployed the same spec.
+    // Succeed if the service already has this spec, for example because an earlier response was lost.
     if (matchesSpec(live, body, await options.networks())) return { id: live.id, warnings: [] }
     throw new AppError('engine.conflict', `${wanted.name} was created by someone else during the deploy.`, {
       cause: error,

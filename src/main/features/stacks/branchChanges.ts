@@ -1,5 +1,5 @@
-// Finds out whether a branch differs from the stack that was deployed from it. It compares files, not history, so symbolic links
-// and forced pushes need no special handling.
+// Compares a stack's deployed files with the head of its Git branch. Comparing file contents instead of history
+// also handles symbolic links and force pushes.
 import { createHash } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { RepositoryCommit } from '../../../shared/model/app.ts'
@@ -20,9 +20,9 @@ export interface BranchComparison {
 export interface StackBranchStatus extends BranchComparison {
   /** When the last deploy started, if it succeeded. */
   readonly deployedAt: string | null
-  /** When the last deploy started, if it went back to an older commit on purpose. */
+  /** Start time of the last deploy if it was a rollback to an older commit, otherwise null. */
   readonly rolledBackAt: string | null
-  /** The last deploy is still running, and waiting will not help. */
+  /** True if the last deploy is still in progress but its tasks cannot start. */
   readonly isStuck: boolean
 }
 
@@ -32,7 +32,7 @@ const UNSCHEDULED_GRACE_MS = 30_000
 
 export class BranchChanges {
   readonly #git: GitDeps
-  /** By deployed commit, so that a repository is cloned only when its branch has moved. */
+  /** Keyed by deployed commit. Avoids cloning the repository unless the branch has new commits. */
   readonly #cache = new Map<string, BranchComparison & { readonly deployedDigest: string | null }>()
 
   constructor(git: GitDeps) {
@@ -50,7 +50,7 @@ export class BranchChanges {
     const deployedDigest =
       cached?.deployedDigest ?? digestFiles(await readEarlierCommit(deployed, this.#git, signal))
     const current = await readRepository(deployed, this.#git, signal).catch((error: unknown) => {
-      // Files that were moved or deleted are a change. The deploy reports what is wrong.
+      // Treat moved or deleted stack files as a change. The deploy then reports the error.
       if (error instanceof AppError && error.code === 'input.invalid') return null
       throw error
     })
@@ -66,7 +66,7 @@ export class BranchChanges {
   }
 
   /**
-   * After a rollback, the branch is compared with the files that were rolled back, so the rollback holds until they change.
+   * After a rollback, compares against the rejected commit, so that it is not automatically deployed again.
    * @param history newest first
    */
   async news(
@@ -87,7 +87,7 @@ export class BranchChanges {
     }
   }
 
-  /** The list is only for display. If history does not explain the difference, it names the head. */
+  /** Lists the commits that changed the stack's files, for display. Falls back to the head commit. */
   async #listCommits(
     deployed: GitOrigin,
     current: RepositoryStack | null,
@@ -99,7 +99,7 @@ export class BranchChanges {
   }
 }
 
-/** Covers the files of secrets, so it stays in memory. */
+/** Never store this hash, because its input includes secret files. */
 function digestFiles(stack: RepositoryStack | null): string | null {
   if (stack === null) return null
   const { compose, files } = stack.source
@@ -109,7 +109,7 @@ function digestFiles(stack: RepositoryStack | null): string | null {
     .digest('hex')
 }
 
-/** True if a service that the deploy changed cannot start its tasks. A running job, such as a migration, is always waited for. */
+/** True if an updated service cannot start its tasks. Always false while a job, such as a migration, runs. */
 export function isDeployStuck(
   { revision, document }: StoredRevision,
   { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,

@@ -11,7 +11,7 @@ import { planService, type ServicePlanContext } from './planServices.ts'
 const networks = new Map([['n1', 'shop_front']])
 const context: ServicePlanContext = { networks, tasks: new Map([['s1', 2]]), nodes: 3 }
 
-/** As the docker CLI sends it. */
+/** The service spec as the Docker CLI sends it. */
 const sent: Json = {
   Name: 'shop_web',
   Labels: { 'com.docker.stack.namespace': 'shop', 'com.docker.stack.image': 'web:1.0', empty: '' },

@@ -14,7 +14,7 @@ import { recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import { networkFields } from './planNetworks.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 
-/** Both revisions are converted for the latest API version. Each plan records what applied at deploy time. */
+/** Convert both revisions with the same API version, so that only changes to the files show up. */
 const apiVersion = '1.51'
 const noNames: ReadonlyMap<string, string> = new Map()
 

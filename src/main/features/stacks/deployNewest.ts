@@ -14,8 +14,7 @@ import type { StackActionTools } from './tools.ts'
 type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
 /**
- * Throws planning and deploy errors. Also throws `stack.blocked` if a service would be removed, or if a rule
- * must not deploy the plan.
+ * Throws planning and deploy errors, or `stack.blocked` if the plan removes a service or needs manual review.
  */
 export async function deployNewest(
   engine: Engine,
@@ -50,7 +49,7 @@ export async function deployNewest(
     signal,
   )
   try {
-    // A commit must not bring back a removed stack. The plan asked Docker directly, while the cluster state can lag.
+    // Do not recreate a removed stack. Check the plan, which is more current than the cached cluster state.
     if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
       throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)

@@ -106,7 +106,7 @@ export function runDeploySteps(
         })
         if (sent === null) return stoppedBeforeResponse
         const { id, warnings } = sent.value
-        // If no credentials are sent, an existing service keeps its own, unless they are for another registry.
+        // If no credentials are sent, the service keeps its stored credentials unless the registry changed.
         const keepsOwn = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
         if (login !== null || !keepsOwn) callbacks.onLogin?.(id, login ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)

@@ -46,7 +46,7 @@ describe('a CIFS password in a variable', () => {
 volumes:
   team: { driver_opts: { type: cifs, device: //127.0.0.1/team, o: 'username=ana,password=\${PW},vers=3.0' } }`
 
-  // The second one continues with a valid mount option, which only the variable's value reveals.
+  // In the second password, the text after the comma looks like a valid mount option.
   it.each(['front,ro%41 b"c', 'front,uid=4711'])('blocks the plan and is masked whole: %s', async (PW) => {
     const planned = await plan(file, { PW })
     expect(planned.blocked).toBe(true)

@@ -1,4 +1,4 @@
-// Mounts that Docker accepts but that do not do what the file means.
+// Finds volume mounts that Docker accepts but that would lose data or fail at runtime.
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
@@ -8,7 +8,7 @@ import type { StackRequests } from '../../core/compose/stackRequests.ts'
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
 
-/** Databases whose volume is mounted above the data folder, where the image's anonymous volume hides it. */
+/** Finds databases that mount a parent of their data folder, so their data ends up in an anonymous volume. */
 export function findHiddenDatabaseMounts(
   services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,
 ): PlanFinding[] {
@@ -27,8 +27,8 @@ export function findHiddenDatabaseMounts(
 }
 
 /**
- * The kernel ends a CIFS password at a single comma.
- * @returns a finding for each such volume, and requests in which the commas are doubled, so that the plan masks all of the password
+ * Finds CIFS passwords with an unescaped comma, which the kernel treats as the end of the password.
+ * @returns the findings, and the requests with those commas escaped so that the whole password gets masked
  */
 export function checkSharePasswords(
   requests: StackRequests,

@@ -1,5 +1,5 @@
-// Finds published ports that a container on a node already uses. Swarm tracks only its own services, so a
-// host-mode task fails on that node. An ingress port takes over, because its iptables rules come first.
+// Finds published ports that a container already uses on a node, which Swarm does not check. A host-mode task
+// would fail on that node, and an ingress port would take over the container's traffic.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'

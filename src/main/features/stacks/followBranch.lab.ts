@@ -1,4 +1,4 @@
-// A stack follows its branch on a real swarm, through the real trigger, which checks once a minute.
+// Automatic deploys of new commits on a real swarm. The rule's trigger polls the branch once a minute.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { AutomationRun } from '../../../shared/model/automation.ts'
 import { hasLab } from '../../../testing/lab/labMachines.ts'

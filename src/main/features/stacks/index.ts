@@ -73,7 +73,7 @@ export function createStacksFeature(
   const library = createTemplateLibrary(libraryDeps)
   return {
     git,
-    /** Null if the stack was removed, or was deployed meanwhile. */
+    /** Checks the stack's branch for changes. Null if the stack was removed, or redeployed during the check. */
     news: async (
       connectionId: string,
       stack: string,

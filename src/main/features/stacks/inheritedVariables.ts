@@ -21,7 +21,7 @@ export interface SourceWithInheritedVariables {
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
-/** A value from the renderer takes precedence, even if empty. So does a value that has since changed in `.env`. */
+/** Adds the revision's variables, except those that the renderer sent or that have since changed in `.env`. */
 export function withInheritedVariables(
   source: StackSource,
   { revisions, variables }: RevisionStores,

@@ -7,7 +7,7 @@ import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../st
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { optionsWithDriver } from './desiredVolumes.ts'
 
-/** For all nodes together. */
+/** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
 /** Port checks only produce warnings, which are not worth a long wait. */
 const PORTS_ONLY_TIMEOUT_MS = 1000

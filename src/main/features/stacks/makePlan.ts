@@ -235,7 +235,7 @@ export async function makePlan(
     },
     signal,
   )
-  // The constraint belongs in the file: this deploy would remove one that was added to the running service.
+  // Do not offer to pin the running service, because this deploy would overwrite the constraint.
   const dataRisks = assessed.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
   const items = [
     ...networks.items,

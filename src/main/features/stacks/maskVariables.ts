@@ -55,7 +55,7 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // The old value is secret too, even if Swarmdeck does not know it because the Docker CLI deployed it.
+    // Also mask the previous value, which Swarmdeck may not recognize as secret if the Docker CLI deployed it.
     const now = before !== null && before === field.now && after !== field.after ? MASKED_VALUE : before
     const isSame = now !== null && now === after && field.now !== field.after
     return { ...field, now, after: isSame ? `${now} (another value)` : after }

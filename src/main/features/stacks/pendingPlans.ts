@@ -29,7 +29,7 @@ export interface DesiredObject {
   readonly name: string
   readonly body: Json
   readonly live: LiveObject | null
-  /** `check`: no change is visible, so Docker is asked to confirm that the secret's value is the same. */
+  /** `check` means that Docker must verify that the secret's value is unchanged. */
   readonly verb: 'create' | 'update' | 'check' | 'leave'
   /** The name to suggest if Docker refuses to change the content. */
   readonly newName?: NewObjectName
@@ -42,7 +42,7 @@ export interface PendingPlan {
   readonly source: StackSource
   /** Files that are used only by secrets. They are never stored. */
   readonly secretFiles: readonly string[]
-  /** To be created. */
+  /** The networks to create. */
   readonly networks: StackRequests['networks']
   /** Networks that seemed to exist at planning time. Docker still lists a removed network for a few seconds. */
   readonly listedNetworks: StackRequests['networks']

@@ -250,7 +250,7 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
   ]
 }
 
-/** The labels of swarm-cronjob schedule nothing unless it runs or is part of the stack. */
+/** Reports swarm-cronjob labels that have no effect because swarm-cronjob is not running or in the stack. */
 export function findCronjobLabels(
   wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
   { services }: Pick<ClusterState, 'services'>,
@@ -269,7 +269,7 @@ export function findCronjobLabels(
     {
       severity: 'note',
       code: 'plan.cronjobLabels',
-      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} schedule nothing without a rule.`,
+      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} have no effect without a rule.`,
       hint: 'After the deploy, create rules from the labels on the Automation page.',
       item: first.name,
       place: null,

@@ -153,7 +153,7 @@ export function stackPlanHandlers({
       if (before?.template === undefined) return { source: await readNewestSource(context, request, signal) }
       const { template } = before
       const inherited = withInheritedVariables(before, stacks)
-      // The template would generate a new password in place of a lost one, which the stack's database does not know.
+      // Fail if variables were lost. The template would generate a new password that the database would reject.
       if (inherited.lost !== null && inherited.lost.revision !== null)
         assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
       const source = await upgradeTemplate(

@@ -38,7 +38,7 @@ export function getLastGitRevision(history: readonly StoredRevision[], stack: st
 interface NewestRequest {
   readonly connectionId: string
   readonly stack: string
-  /** Replaces parts of the location that the stack follows. */
+  /** Overrides the stack's repository URL, branch or path. */
   readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
 }
 
@@ -52,7 +52,10 @@ export function followedLocation(
   return { url, ref: from?.ref ?? followed?.ref ?? '', path: from?.path ?? followed?.path ?? '' }
 }
 
-/** The newest commit's files, with the edits and variables of the last deploy. Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`. */
+/**
+ * Reads the latest commit's files and applies the edits and variables of the last deploy.
+ * Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`.
+ */
 export async function readNewestFiles(
   history: readonly StoredRevision[],
   request: NewestRequest,
@@ -63,7 +66,7 @@ export async function readNewestFiles(
   const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
   const { git } = document.source
   if (git === undefined) {
-    // The stack moves to Git. Only its variables carry over.
+    // This is the stack's first deploy from Git, so keep only its variables.
     const { source } = await readRepository(location, deps, signal)
     return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
   }
@@ -104,7 +107,7 @@ export async function renameChangedObjects(
   }
 }
 
-/** Prunes only if the new files drop a service of the last deploy, not just because others added services. */
+/** Enables pruning only if the new files remove a service that the last deploy included. */
 export async function planNewest(
   context: PlanContext,
   request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,

@@ -20,7 +20,7 @@ export interface Planned<T> {
 const noRestart = { restarts: false, tasks: 0 } as const
 
 export interface ObjectLookups {
-  /** Whether a secret's value is available. It is not in a rollback. */
+  /** Whether a secret's value is available. Always false in a rollback. */
   readonly given: (name: string) => boolean
   /** Whether Swarmdeck deployed the secret with this data. Returns null if unknown. */
   readonly isSame: (id: string, data: string) => boolean | null

@@ -89,7 +89,7 @@ export function planServices(
   }
 }
 
-/** A rule runs it again, because the deploy would otherwise succeed without its migration. */
+/** Automatic deploys rerun a failed job, so that they do not succeed with a migration missing. */
 function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
   if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false
   const newest = [...tasks.values()]
@@ -98,7 +98,7 @@ function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterSt
   return newest?.phase === 'failed'
 }
 
-/** The updates of a plan, for the check that no service is separated from its data. */
+/** Converts a plan's service updates into input for the data loss check. */
 export function specChanges(wanted: readonly DesiredService[], items: readonly PlanItem[]): SpecChange[] {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
   return wanted.flatMap(({ name, spec, live, changes }) =>
@@ -152,7 +152,7 @@ export interface PlannedService {
  * Lists the changed fields of a service, and works out whether its tasks restart.
  * @param deployed the field digests of the last deploy
  * @param renewsLogin update the service for its registry credentials, even if nothing else changed
- * @param resends send an unchanged service if that has an effect; see `getRedeployEffect`
+ * @param resends whether to redeploy an unchanged service, for example to rerun a job; see `getRedeployEffect`
  */
 export function planService(
   name: string,
@@ -215,7 +215,7 @@ export function planService(
   }
 }
 
-/** SwarmKit does not replace a task that has pulled its image when only the credentials change. */
+/** Changing only the registry credentials does not restart tasks that have already pulled their image. */
 const loginNote = 'Updates only its registry credentials; no tasks restart'
 
 function countTasks(spec: Json, { nodes }: ServicePlanContext): number {

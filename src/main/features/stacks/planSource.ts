@@ -33,7 +33,7 @@ export interface PlanRequest {
   readonly resolveImage: StackPlan['resolveImage']
   /** Set for a rollback. Pins that revision's images and suppresses the warning about outdated files. */
   readonly rollbackTarget?: StoredRevision
-  /** A rule deploys the plan, so services that do not differ are not sent. */
+  /** True for automatic deploys, which skip unchanged services. */
   readonly isUnattended?: boolean
 }
 
@@ -56,7 +56,7 @@ export async function planSource(
   if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
   const errors = problems.filter(({ severity }) => severity === 'error')
   if (file === null || errors.length > 0) throw invalidFilesError(problems, request.stack)
-  // The plan holds the files in their stored form. Secret values exist only in its requests.
+  // Strip secret values from the source files. They remain only in the plan's Docker requests.
   const source = toStoredSource(request.source, file)
   const secretsWithoutValue = new Set(
     Object.entries(file.secrets).flatMap(([key, secret]) =>

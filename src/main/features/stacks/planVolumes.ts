@@ -232,7 +232,7 @@ function shareNote(locations: readonly VolumeLocation[]): string {
   return `A share on ${names(locations.filter(isShare))}${rest}`
 }
 
-/** An external volume carries no options, so a node that does not know the share creates a local volume of that name. */
+/** Warns about nodes that lack an external share volume. They would create an empty local volume instead. */
 function findMissingShare(
   { name, services }: DesiredVolume,
   share: VolumeLocation,
@@ -250,7 +250,7 @@ function findMissingShare(
   if (known.length + unread.length === 0) return []
   const names = (some: readonly SwarmNode[]): string => formatList(some.map(({ hostname }) => hostname))
   const { driver = 'local', ...options } = share.options
-  // A password is masked here, so such a volume cannot be copied.
+  // Do not offer to create the volume if it needs a password, because the value here is masked.
   const canCreate = absent.length > 0 && extractPasswords(options).length === 0
   return [
     {

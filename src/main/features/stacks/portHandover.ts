@@ -34,7 +34,7 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
     const free = remaining.filter(
       (each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true),
     )
-    // No order can resolve a cycle. The plan has already reported it.
+    // If the remaining services form a cycle, send them together. The plan has already reported the error.
     const group = free.length === 0 ? remaining : free
     groups.push(group)
     remaining = remaining.filter((each) => !group.includes(each))

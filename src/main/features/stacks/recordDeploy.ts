@@ -73,7 +73,7 @@ export async function recordDeploy(
     newest.revision.outcome === 'converged' &&
     isSameSource(history, document.source)
   ) {
-    // The variables were lost, and the user has entered them again.
+    // If the stored variables were lost, save the values that the user entered again.
     if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
       await stacks.variables.save(newest.revision.id, source.env)
     const save = saveFingerprints(newest.revision.id)
@@ -106,7 +106,7 @@ export async function recordDeploy(
   }
 }
 
-/** Reading the same commit again is no change, unless it ends a rollback. */
+/** Ignores when the commit was fetched, unless the last deploy was a rollback. */
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)
   const [newest] = sources

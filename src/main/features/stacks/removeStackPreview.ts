@@ -113,7 +113,7 @@ export async function removeStackPreview(
           'Everything else is removed. The result lists anything that was kept.',
         ),
       ),
-      // There is no count, because only the nodes know which volumes exist.
+      // The number of volumes is not shown, because counting them would require querying every node.
       consequence(
         'ok',
         `${action.volumes.length === 0 ? 'Volumes' : 'All other volumes'} and their data stay on the nodes.`,

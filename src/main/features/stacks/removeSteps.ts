@@ -205,8 +205,8 @@ export interface VolumeToRemove {
 }
 
 /**
- * Removes each volume on its node, and continues after failures. Skips any volume that a service mounts: that
- * service belongs to another stack, and Docker would not notice it if it has no container on the node.
+ * Removes each volume from its node, continuing after failures. Skips volumes that another service mounts,
+ * because Docker protects a volume only while a container on that node uses it.
  */
 export function removeVolumesStep(
   volumes: readonly VolumeToRemove[],

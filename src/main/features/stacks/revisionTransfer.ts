@@ -1,5 +1,5 @@
-// Transfers revisions to another Swarmdeck. Their variables and secret fingerprints are decrypted here and
-// encrypted again there.
+// Exports and imports stack revisions between Swarmdeck instances. Variables and secret fingerprints are
+// decrypted on export and encrypted again on import.
 import { AppError } from '../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
 import { revisionDocument, type StoredRevision } from './revisionTable.ts'

@@ -8,7 +8,7 @@ import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../core/compose/load/paths.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 
-/** Returns paths as written in `source`. A Compose file never counts, even if a secret references it. */
+/** Returns the paths of files that secrets are read from. Never includes a Compose file. */
 export function secretFilesOf({ read }: ComposeFile, source: StackSource): string[] {
   const compose = new Set(source.compose.map(cleanPath))
   const named = [...source.files.map(({ path }) => path), ...(source.kept ?? [])]
@@ -35,7 +35,7 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
         .map((each) => textOf(each).trimEnd()),
     )
   const [secrets, unreferenced] = [contents(true), contents(false)]
-  // An unreferenced file may just hold a version number, so the variable's name decides in that case.
+  // A value that matches an unreferenced file counts as secret only if the variable's name suggests it.
   // A multiline value is always treated as a private key.
   const isSecret = (name: string, value: string): boolean =>
     value !== '' &&

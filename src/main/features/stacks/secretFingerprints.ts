@@ -1,5 +1,5 @@
-// Detects whether a secret changed since it was deployed. Docker never returns a secret's value, but the value
-// of an ID is immutable, so a salted digest per ID is enough. The digests are stored encrypted.
+// Detects whether a secret changed since it was deployed. Docker never returns secret values, so Swarmdeck
+// stores an encrypted, salted hash for each secret ID.
 import { createHmac, randomBytes } from 'node:crypto'
 
 /** Keyed by secret ID, or by service ID for registry credentials. */

@@ -7,9 +7,8 @@ import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Returns true if the stored credentials must not be sent. A running service may have newer ones, for example
- * from CI, and Docker does not reveal them. They are replaced only if the registry has just accepted the stored
- * credentials, or if the repository changes. A new service has none to lose.
+ * Whether the service should keep its registry credentials, which may be newer than Swarmdeck's (for example, from
+ * CI). Swarmdeck sends its own only if the registry just accepted them, the repository changes or the service is new.
  * @param image the image that will be deployed
  * @param found null if the image was not looked up
  */

@@ -83,7 +83,7 @@ async function prepareChange(
   if (from === undefined)
     throw fileUnchangedError(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
   const { number, outcome } = from.revision
-  // A partial deploy is not a safe base for changes, but a failed update of a single service is.
+  // Do not edit the files of a failed deploy. Revisions from single-service updates have no plan and are allowed.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)
@@ -94,7 +94,7 @@ async function prepareChange(
   return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
 }
 
-/** The values of the variables that the change writes into the file in place of a share's password. Errors: `stack.fileUnchanged`. */
+/** Returns the variables that replace share passwords in the edited file. Errors: `stack.fileUnchanged`. */
 function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
   return Object.fromEntries(
     listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
@@ -156,7 +156,7 @@ export async function saveChangedFile(
   return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
 }
 
-/** Pure. Errors: `stack.fileUnchanged`. */
+/** Returns the edited file without saving it. Errors: `stack.fileUnchanged`. */
 export function applyChangeToFile(
   source: StackSource,
   live: LiveStack,
@@ -304,7 +304,7 @@ function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void
   }
 }
 
-/** A mount can be written in many ways, but no two have the same path in the container. */
+/** Compares mounts by container path, which is unique regardless of the mount syntax. */
 function isSameTarget(one: unknown, other: unknown): boolean {
   const [first, second] = [one, other].map((mount) =>
     isMap(mount) ? textOf(valueOf(mount, 'target')) : textOf(mount)?.split(':').slice(0, 2).at(-1),
@@ -344,7 +344,7 @@ function assertExactChange(
   const names = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
   const fieldsOf = (spec: Readonly<Record<string, unknown>>): Fields => {
     const fields = new Map(serviceFields(canonicalizeSpec(spec, names)))
-    // Deploying adds the digest, and keeps the image as it was written in a label.
+    // Ignore the image digest and the image label, which are both added at deploy time.
     const image = fields.get('image')
     if (image) fields.set('image', { ...image, compare: image.compare.replace(/@[^"]*/, '') })
     fields.delete(imageLabel)

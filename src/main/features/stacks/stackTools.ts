@@ -76,7 +76,7 @@ export function createFingerprintStore(secrets: Pick<Secrets, 'save' | 'get'>): 
   }
 }
 
-/** Newer revisions take precedence, because a service's credentials can change. A secret's value cannot. */
+/** Merges the fingerprints of all revisions. Newer revisions take precedence. */
 export const collectFingerprints = (
   history: readonly StoredRevision[],
   marks: FingerprintStore,

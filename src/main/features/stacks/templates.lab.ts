@@ -56,7 +56,7 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     },
   )
 
-  // This image serves / on port 80. Audiobookshelf's check needs /healthcheck, and Uptime Kuma's page is on port 3001.
+  // The test image serves only / on port 80, so Audiobookshelf (/healthcheck) and Uptime Kuma (port 3001) fail.
   it.each([
     ['vaultwarden', 'works', 120_000],
     ['audiobookshelf', 'notHealthy', 15_000],

@@ -1,4 +1,4 @@
-// The checks that a plan must pass before a rule deploys it. A person who reads the plan may still deploy it.
+// Safety checks that block automatic deploys. A user can still review the plan and deploy it manually.
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
@@ -46,7 +46,7 @@ export function checkUnattendedPlan(
   for (const service of services) {
     const { name, live, spec, lookupError } = service
     const image = imageOf(spec)
-    // An image that is only on the nodes never had a digest, so the service has nothing to lose.
+    // Ignore a failed lookup for an unchanged image without a digest, which may exist only on the nodes.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
       // Unlike `stack.blocked`, this code makes the rule try again.
@@ -63,7 +63,7 @@ export function checkUnattendedPlan(
       (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
     if (upgrade !== null) throw heldBackError(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
-    // A commit that changes the job itself may be the fix for a run that hangs.
+    // Do not wait for a running job if the commit changes that job: it may be the fix for a hanging run.
     const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(last.document.digests[name])
     if (service.changes && isJobRunning && isUnrelated)
       throw new AppError(
@@ -83,7 +83,7 @@ export function checkUnattendedPlan(
   }
 }
 
-/** An update counts as a new attempt if the service's files or its image digest have changed since. */
+/** Whether the update repeats one that was just rolled back, with the same settings and image digest. */
 function repeatsRollback(
   { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
@@ -101,7 +101,7 @@ function repeatsRollback(
   return isNewImage && [...tasks.values()].some((task) => task.serviceId === live.id && task.image === image)
 }
 
-/** Docker forgets a rollback with the next update, so only the history shows an earlier one. */
+/** Checks the revision history for older rollbacks, because Docker reports only the latest update's status. */
 function repeatsEarlierRollback(
   { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
@@ -114,13 +114,13 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // The outcome is the whole stack's. Another service caused it if this one kept its update or had none.
+  // The outcome covers the whole stack. If this service still runs the update, another service was rolled back.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)
 }
 
-/** The fields that can fix a failed update, except for the image. */
+/** Serializes a service's settings for comparison, without the image, replicas, platforms and restart counter. */
 const settingsOf = (fields: FieldDigests[string] = {}): string =>
   stableStringify(
     Object.fromEntries(

@@ -151,7 +151,7 @@ describe('uploading a project', () => {
 
     it('updates the folder only while it has no changes on the host', async () => {
       await send({ 'html/a': '1', 'html/b': '1', 'html/sub/c': '1' }, [mounts('html')])
-      // Docker creates such a folder for a nested mount.
+      // Simulate the empty folder that Docker creates for a nested mount.
       onHost('mkdir html/cache')
       expect(await send({ 'html/a': '2', 'html/sub/c': '1' }, [mounts('html')])).toEqual([])
       expect(onHost('cat html/a; ls html')).toBe('2a\ncache\nsub')

@@ -11,10 +11,11 @@ export const projectFolderLine = (project: string): string =>
   `d="\${XDG_DATA_HOME:-$HOME/.local/share}/swarmdeck/projects/"${shellQuote(project)}`
 
 /**
- * Unpacks a tar from stdin. Previously sent files that are missing from it are removed, unless the project still
- * needs them. Files changed or created on the host are kept, except for the Compose files and `.env`. A folder
- * that services write to is kept or updated as a whole. Prints the kept paths, the removed paths and, on the
- * last line, the project folder.
+ * Builds a script that unpacks a tar archive from stdin into the project folder:
+ * - Files from earlier uploads are removed if they are no longer sent or needed.
+ * - Files changed or created on the host are kept, except for the Compose files and `.env`.
+ * - A folder that services write to is either updated completely or left untouched.
+ * The script prints the kept paths, the removed paths and finally the project folder.
  */
 export const unpackScript = (project: string, bytes: number, compose: readonly string[]): string =>
   [
@@ -96,7 +97,7 @@ export function upScript(
     'cd "$d" || exit 1',
     ...Object.entries(variables).map(([key, value]) => `${key}=${shellQuote(value)}; export ${key}`),
     `printf '%s\\n' ${project.compose.map(shellQuote).join(' ')} > .swarmdeck.compose`,
-    // Without --build, Compose reuses an image even if its source changed. Without a Dockerfile, it must pull.
+    // Pass --build if a Dockerfile exists. Otherwise Compose would reuse an image whose source has changed.
     'set --',
     ...project.dockerfiles.map((path) => `[ ! -e ${shellQuote(`./${path}`)} ] || set -- --build`),
     `${withCredentials ? '' : 'exec '}${cli.command} -p ${shellQuote(name)} ${project.compose.map((path) => `-f ${shellQuote(path)}`).join(' ')} up -d "$@" --remove-orphans 2>&1`,

@@ -23,7 +23,7 @@ import { runSteps, type StepProgress, type Outcome, type Step } from '../../core
 import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
 import type { ProjectTools } from './tools.ts'
 
-/** All work happens in the steps. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` if the files expired. */
+/** Uploads the files and runs `compose up`. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid`. */
 export async function projectUp(
   engine: Engine,
   action: ActionOf<'compose.up'>,

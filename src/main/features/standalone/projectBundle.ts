@@ -27,14 +27,14 @@ export interface ProjectBundle {
   /** Variables that the Compose files use but that have neither a default nor a provided value. */
   readonly unset: readonly string[]
   /**
-   * Paths that the Compose files refer to but that are not in this upload, so the host keeps its copies. It is
-   * `.` if only Compose files are sent, because that says nothing about the other files.
+   * Paths to keep on the host because the Compose files refer to them but this upload omits them.
+   * If only Compose files are uploaded, this is `['.']`, which keeps everything.
    */
   readonly keptPaths: readonly string[]
   readonly profiles: readonly string[]
   /** Images to pull, including the base images of builds in the folder. */
   readonly images: readonly string[]
-  /** Relative to the project folder. They may exist only on the host, or not at all. See `Build` for `.`. */
+  /** Dockerfile paths relative to the project folder, which may not exist. `.` means inline or external. */
   readonly dockerfiles: readonly string[]
   readonly files: number
   readonly bytes: number
@@ -69,7 +69,7 @@ export async function createProjectBundle(
     for (const { dockerfile, args } of builds)
       images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
     for (const entry of context.entries) entries.set(entry.path, toUnpackableEntry(entry))
-    // Loading a Compose file includes its small mounts regardless of .dockerignore, so filter them here.
+    // `source.files` includes small bind-mounted files even if .dockerignore excludes them. Remove those here.
     const isIgnored = (path: string): boolean =>
       !entries.has(path) &&
       folders.some((each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link') &&
@@ -113,8 +113,8 @@ export async function createProjectBundle(
 }
 
 /**
- * Finds the paths and images that the Compose files refer to. Needed files are sent despite .dockerignore, which
- * is meant for builds. Writable folders are the exception, because their contents belong to local containers.
+ * Finds the paths and images that the Compose files refer to. Referenced files are uploaded even if .dockerignore
+ * excludes them, except in writable folders, which hold the data of local containers.
  */
 function findReferences(source: StackSource): {
   needed: string[]
@@ -165,7 +165,7 @@ function isFile(path: string): boolean {
 
 const normalizePath = (path: string): string => normalize(path).replace(/\/$/, '')
 
-/** The manifest has one path per line, and the owner must be able to read everything that is unpacked. */
+/** Makes the entry readable by its owner. Rejects line breaks, because the manifest has one path per line. */
 function toUnpackableEntry(entry: TarEntry): TarEntry {
   if (entry.path.includes('\n'))
     throw new AppError('input.invalid', `The name of ${JSON.stringify(entry.path)} has a line break in it.`, {

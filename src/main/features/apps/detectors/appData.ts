@@ -9,11 +9,11 @@ const manifests =
   /^(?:package\.json|requirements\.txt|pyproject\.toml|Pipfile|go\.mod|composer\.json|Gemfile|deno\.jsonc?)$|^(?:[\w .-]+\/){0,3}(?:Cargo\.toml|[^/]+\.[cf]sproj)$/
 const sqliteDrivers =
   /["'/\s](?:better-)?sqlite3?["'\s@=~<>]|go-sqlite3|modernc\.org\/sqlite|glebarez\/sqlite|aiosqlite|rusqlite|sqlx-sqlite|\.Sqlite(?:\.Core)?"/i
-/** If an app has one of these, its SQLite dependency is assumed to be for development only. */
+/** If an app uses one of these drivers, its SQLite dependency is assumed to be for development only. */
 const databaseServerDrivers =
   /["'/\s](?:pg|postgres|mysql2?|mariadb|mongoose|mongodb|tedious|trilogy)["'\s]|psycopg|asyncpg|mysqlclient|pymysql|lib\/pq|jackc\/pgx|go-sql-driver|(?:tokio|sqlx)-postgres|Npgsql|\.SqlServer"|\.MySql"/i
 
-/** Returns null if there is no sign of local data. */
+/** Returns null if the app does not appear to store data on disk. */
 export async function detectAppData(
   folder: AppFolder,
   plan: Pick<AppPlan, 'type' | 'dockerfile'>,
@@ -55,7 +55,7 @@ export async function detectAppData(
     /sqlite:|=\s*["']?sqlite\b/.test(example) ||
     /["'](?:node:sqlite|jsr:@db\/sqlite)|\/x\/sqlite/.test(sources)
   if (!usesSqlite) return null
-  // Rails keeps only data in storage/. A volume on the older location, db/, would hide new migrations.
+  // Suggest a Rails volume only for storage/. Older apps use db/, where a volume would hide new migrations.
   const workdir = [...plan.dockerfile.matchAll(/^\s*WORKDIR\s+(\/[\w./-]+)\s*$/gim)].at(-1)?.[1]
   const railsFolder =
     workdir !== undefined && /database:\s*storage\//.test(settings) ? posix.join(workdir, 'storage') : '/'

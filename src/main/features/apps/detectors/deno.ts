@@ -18,7 +18,7 @@ import { nginxStage } from './staticSite.ts'
 /** Deno images have no major or minor version tags. */
 const latest = '2.8.0'
 
-/** Completes a short version, which has no image. */
+/** Expands a version such as `2.1` to `2.1.0`, because Deno images are tagged only with full versions. */
 function fullVersion(version: string): string {
   if (!/^\d+(?:\.\d+)?$/.test(version)) return version
   if (latest.startsWith(`${version}.`)) return latest
@@ -130,7 +130,7 @@ export const deno: Detect = async (folder, overrides) => {
     dockerfile: lines(
       `FROM denoland/deno:${version}`,
       ...buildSteps,
-      // Otherwise URL imports would be downloaded on every start.
+      // Cache URL imports at build time, so that they are not downloaded on every start.
       main !== undefined && `RUN deno cache ${main}`,
       `ENV HOST=0.0.0.0 PORT=${port}`,
       `EXPOSE ${port}`,

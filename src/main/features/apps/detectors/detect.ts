@@ -66,7 +66,7 @@ export async function readPinnedVersion(
   return undefined
 }
 
-/** Folders that compiled programs often read at runtime. Copying them is harmless if they are embedded. */
+/** Asset folders that compiled programs often read at runtime. They are copied next to the binary. */
 const runtimeFolders =
   /^(templates?|views|static|public|assets|web|www|migrations|locales?|conf|configs?|configuration)\//
 
@@ -139,7 +139,7 @@ export function findNewestVersion(
   )
 }
 
-/** Compares up to `depth` components, ignoring any that only one version has. */
+/** Compares the first `depth` components of two versions. Components missing from either are ignored. */
 function compare(one: string, other: string, depth: number): number {
   const others = other.split('.').slice(0, depth)
   const difference = one.split('.').map((part, index) => Number(part) - Number(others[index] ?? part))

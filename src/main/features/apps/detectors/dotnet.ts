@@ -71,7 +71,7 @@ export const dotnet: Detect = async (folder, overrides) => {
   ].join('')
   const build = overrides.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
   const sdk = await sdkOf(folder, version)
-  // The image's own version is read outside of /src, where global.json does not apply.
+  // Run `dotnet --version` outside /src to get the image's SDK version without global.json interfering.
   const relaxPin =
     sdk.replaces === undefined
       ? []
@@ -200,14 +200,14 @@ const globalJson = z.object({
   sdk: z.object({ version: z.string(), rollForward: z.string().default('patch') }),
 })
 
-/** The runtime's tag, unless global.json requires another SDK. `replaces` is the version in global.json that the build overrides. */
+/** Chooses the SDK image tag. If `replaces` is set, the build must override that version in global.json. */
 async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: string; replaces?: string }> {
   const sdk = globalJson.safeParse(tryParseJsonc((await read('global.json')) ?? '')).data?.sdk
   const [exact, release, patch] = /^(\d+\.\d+)\.\d(\d\d)(?:-[\w.]+)?$/.exec(sdk?.version ?? '') ?? []
   if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }
   if (!/patch|disable/i.test(sdk.rollForward))
     return { tag: Number(release) > Number(runtime) ? release : runtime }
-  // Only the first SDK of a feature band is sure to have an image: its later patches get none once a newer band exists.
+  // Only SDK versions ending in 00 are guaranteed to have an image tag. For other patches, use the release tag.
   return patch === '00' || /disable/i.test(sdk.rollForward)
     ? { tag: exact }
     : { tag: release, replaces: exact }

@@ -58,7 +58,7 @@ const detectFramework = (text: string): string =>
         ? 'Ktor'
         : 'Java'
 
-/** The patterns treat `1.8` as Java 8. */
+/** Reads the target Java release from a build file (`1.8` means Java 8). Defaults to 17. */
 const findRelease = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 17)
 
 async function detectMaven({ paths, read }: AppFolder): Promise<BuildTool | null> {

@@ -77,13 +77,13 @@ const frameworks: readonly Framework[] = [
   { name: 'parcel', title: 'Parcel', pages: 'dist' },
 ]
 
-/** These are not suitable for production. */
+/** Commands that start a development server, which is not suitable for production. */
 const devServerCommands =
   /\b(?:next dev|nuxt dev|nuxi dev|react-scripts start|ng serve|vue-cli-service serve|gatsby develop|astro dev|docusaurus start|webpack(?:-dev-server| serve)|eleventy --serve|vitepress dev)\b|\bvite(?! (?:build|preview))\b|\bparcel(?! build)\b/
 
 const runsFile = /\b(?:node|nodemon|tsx|ts-node|bun|pm2(?:-runtime)?(?: start)?) (?!-)\S/
 
-/** Debian packages that these npm packages need and the slim image lacks. */
+/** Maps npm packages to the Debian packages they need in the slim image. */
 const systemPackages: Readonly<Record<string, readonly string[]>> = {
   '@prisma/client': ['openssl'],
   prisma: ['openssl'],
@@ -204,7 +204,7 @@ export async function addNodeRuntime(folder: AppFolder): Promise<string[]> {
   const { setup } = await detectPackageManager(folder, manifest, false)
   return [
     `COPY --from=node:${version}-slim /usr/local/ /usr/local/`,
-    // The copied yarn is a symlink to a folder that was not copied.
+    // Remove the copied yarn symlinks, whose target does not exist in this image.
     setup === '' ? '' : `RUN rm -f /usr/local/bin/yarn* && ${setup}`,
   ]
 }
@@ -281,7 +281,10 @@ interface PackageManager {
   readonly caches: readonly string[]
 }
 
-/** Detected from the lock file. Avoids Corepack: Node 25 dropped it, and old versions reject current signatures. */
+/**
+ * Detects the package manager from the lock file. Corepack is not used, because Node 25 dropped it and old
+ * versions reject current package signatures.
+ */
 async function detectPackageManager(
   { paths, read }: AppFolder,
   { packageManager = '', pnpm, name = '' }: Manifest,
@@ -374,7 +377,7 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // For a static site, a start script is only a preview server unless it runs a file.
+      // Ignore a static site's start script, which is usually a preview server, unless it runs a server file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {

@@ -53,7 +53,7 @@ export const python: Detect = async (folder, overrides) => {
     .replaceAll(/#.*$/gm, '')
     .toLowerCase()
   const aptPackages = systemPackages.flatMap(([test, packages]) => (test.test(dependencies) ? packages : []))
-  // Many apps run git at startup to get their version. They tolerate a missing repository but crash without git.
+  // Install git if the app calls it. Many apps run git at startup to get their version, and crash if it is missing.
   const texts = await readSources(folder, isAppSource)
   if (texts.some(([, text]) => /['"]git(?: (?:describe|log|rev-parse|show)\b|['"], ?['"])/.test(text)))
     aptPackages.push('git')

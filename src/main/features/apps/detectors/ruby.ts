@@ -114,7 +114,7 @@ async function detectServer({ paths, read }: AppFolder, gems: readonly string[])
   const application = await read('config/application.rb')
   if (application !== null && /Rails::Application/.test(application)) {
     const server = 'bundle exec rails server -b 0.0.0.0'
-    // SQLite is local to the task, so it is migrated at startup. The pre-deploy command migrates a database server.
+    // Migrate SQLite at startup, because it is local to the task. Other databases use the pre-deploy command.
     const usesSqlite = gems.includes('sqlite3') && !gems.some((name) => /^(?:pg|mysql2|trilogy)$/.test(name))
     const hasAssets =
       gems.some((name) => assetGems.test(name)) && !/^\s*config\.api_only\s*=\s*true/m.test(application)

@@ -21,7 +21,7 @@ import { readParentApp } from './createPreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 
-/** Throws `engine.notFound`, or `input.invalid` at `secrets` or `networks` if one does not exist. */
+/** Throws `engine.notFound`, or `input.invalid` if a secret or network does not exist. */
 async function validateSettings(
   engine: Engine,
   action: ChangePreviews,

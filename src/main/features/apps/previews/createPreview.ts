@@ -59,7 +59,7 @@ async function resolveOrigin(
   signal: AbortSignal,
 ): Promise<{ readonly mark: PreviewMark; readonly ref: string }> {
   if (branch !== undefined && number === undefined) {
-    // Verify that it is a branch, because Git would also accept a tag, a commit or a fork's ref.
+    // Check that the name refers to a branch, because Git would also accept a tag, a commit or a fork's ref.
     const isBranch = maxAgeMs > 0 || (await repositories.branches(url, signal, branch)).commits.has(branch)
     if (!isBranch)
       throw new AppError('input.invalid', `The repository has no branch ${branch}.`, { field: 'branch' })
@@ -150,7 +150,7 @@ async function planPreview(
 /** The dialog refreshes every few seconds, so it uses cached responses. */
 const DIALOG_CACHE_MS = 60_000
 
-/** Throws the `createPreview` errors that can be detected without cloning. */
+/** Describes what `createPreview` will do. Throws any error that can be detected without cloning. */
 export async function previewCreatePreview(
   engine: Engine,
   action: CreatePreviewAction,
@@ -164,7 +164,9 @@ export async function previewCreatePreview(
   const removalTrigger = mark.pullRequest === null ? 'the branch is deleted' : 'the pull request closes'
   return {
     title: `Preview ${originOf(mark)} of ${action.app}?`,
-    intro: mark.isFork ? '' : `Change what it shares under Previews ▸ Settings on the page of ${action.app}.`,
+    intro: mark.isFork
+      ? ''
+      : `To change what previews share with ${action.app}, open Previews ▸ Settings on the app’s page.`,
     consequences: [
       ...(mark.isFork
         ? [

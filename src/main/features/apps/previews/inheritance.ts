@@ -149,7 +149,7 @@ export function getSharedResources(
   }
 }
 
-/** Lists are never truncated, so that nothing is shared without the user seeing it. */
+/** Lists every resource that a preview shares with its app. The lists are never truncated. */
 export function describeSharedResources(
   app: string,
   shares: PreviewShares,

@@ -1,5 +1,5 @@
-// Keeps an app's previews in sync with its repository: creates the ones its settings call for and removes those
-// whose branch or pull request is gone. Nothing is removed while the repository cannot be read.
+// Creates previews for matching branches and pull requests, and removes them when the branch is deleted or the
+// pull request closes. Nothing is removed while the repository cannot be read.
 import { action, type Action, type ActionInput } from '../../../../shared/actions/index.ts'
 import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
 import {
@@ -47,7 +47,7 @@ interface DesiredPreview {
   readonly commit: string
 }
 
-/** Applies between webhook deliveries. GitHub allows 60 unauthenticated requests per hour. */
+/** Polling is slow because GitHub allows only 60 unauthenticated requests per hour. Webhooks skip the wait. */
 const PULL_REQUEST_POLL_INTERVAL_MS = 5 * 60_000
 /** How long to wait before retrying a preview that was rejected before its build started. */
 const RETRY_DELAY_MS = 30 * 60_000
@@ -134,7 +134,7 @@ export class PreviewReconciler {
       mark: { branch, pullRequest, isFork },
       url,
     }: Preview): Promise<string | null> => {
-      // A repository without any branch is being moved or restored.
+      // Keep the previews if the repository has no branches: it is probably being moved or restored.
       if (branches === null || branches.commits.size === 0) return null
       const isListed = isFork || branches.commits.has(branch)
       if (!isListed && !(await repositories.branches(url, signal, branch)).commits.has(branch))

@@ -131,7 +131,7 @@ describe('the webhook', () => {
         gitLabBody,
       ],
       ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, body],
-      // Gitea signs the JSON inside a form, not the form.
+      // For form-encoded webhooks, Gitea signs only the JSON payload.
       ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, form],
     ] as const) {
       expect(await send(headers, text)).toBe(202)

@@ -110,7 +110,7 @@ function getCandidateApis(url: string, { gitLogin }: GitDeps): Api[] {
 const TIMEOUT_MS = 20_000
 const MIN_RATE_LIMIT_WAIT_MS = 60_000
 const MAX_RATE_LIMIT_WAIT_MS = 3_600_000
-/** By server and token, because a limit covers all repositories. GitHub may ban clients that ignore it. */
+/** When each rate limit expires, keyed by server and token. GitHub may ban clients that ignore the limit. */
 const rateLimitedUntil = new Map<string, number>()
 
 /** Throws `git.failed`. */
@@ -151,7 +151,7 @@ async function requestApi<T>(
       return response
     }
     const first = await request(api.authorization)
-    // A GitLab deploy token can clone, but the API refuses it, even for a public project.
+    // Retry anonymously after a 401. GitLab's API rejects deploy tokens, even for public projects.
     const { status, text } = first.status === 401 && api.authorization !== null ? await request(null) : first
     const found = status === 200 ? schema.safeParse(tryParseJson(text)) : null
     if (found?.success === true) return found.data
@@ -164,7 +164,7 @@ async function requestApi<T>(
   )
 }
 
-/** When the next request is allowed; 0 if the response is not about a rate limit. */
+/** Returns the time when the rate limit expires, or 0 if the request was not rate limited. */
 function rateLimitEnd({ status, headers, text }: Awaited<ReturnType<typeof get>>): number {
   if (status !== 403 && status !== 429) return 0
   const now = Date.now()

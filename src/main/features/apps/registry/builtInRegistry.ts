@@ -35,7 +35,7 @@ export function getDefaultRegistry(services: Iterable<Service>, builder: SwarmNo
   return store === undefined || findPushBlocker(store, builder) !== null ? '' : swarmRegistry
 }
 
-/** Per node. */
+/** Timeout for reading the registry password from one node. */
 const READ_TIMEOUT_MS = 15_000
 const MAX_CONTAINERS_TRIED = 5
 

@@ -10,7 +10,7 @@ export const relayImage = pinnedImage('nginx')
 export const registryUser = 'swarm'
 /** Mounted in both the store and the relay. */
 export const passwordFile = '/run/secrets/password'
-/** The default path of registry 2. Newer stores use it too, so that one cleanup script works for both. */
+/** The default config path in Registry v2. Also used with later versions, so that one cleanup script fits all. */
 export const storeConfig = '/etc/docker/registry/config.yml'
 export const storeFolder = '/var/lib/registry'
 

@@ -10,7 +10,7 @@ import { deployPlan, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../tools.ts'
 import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
 
-/** Throws `input.invalid` at `node`, or `engine.conflict` if the stack name or port is taken. */
+/** Throws `input.invalid` for an unusable node, or `engine.conflict` if the stack name or port is taken. */
 function assertCanSetUp({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {
   const services = [...state.services.values()]
   if (services.some(({ stack }) => stack === registryStack))
@@ -50,10 +50,10 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
         ),
         consequence(
           'ok',
-          'Nodes that join later pull app images without Swarmdeck.',
+          'New nodes can pull app images even when Swarmdeck is not running.',
           apps === 0
             ? 'New apps push their images to this registry.'
-            : `${pluralize(apps, 'app')} ${apps === 1 ? 'moves' : 'move'} there with the next deploy. Nothing restarts now.`,
+            : `${pluralize(apps, 'app')} ${apps === 1 ? 'switches' : 'switch'} to this registry on the next deploy. Nothing restarts now.`,
         ),
         consequence(
           'ok',

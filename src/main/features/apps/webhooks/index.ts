@@ -1,5 +1,5 @@
-// One webhook per cluster. A delivery is only recorded. The process that polls the repositories sees the record
-// and checks that repository immediately.
+// Receives Git webhooks (one per cluster) and saves each delivery to the database. The commit poller, which
+// may run in another process, then checks that repository immediately.
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -88,7 +88,7 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
   const receive: ReceiveWebhook = async (connectionId, headers, read) => {
     const sender = senderOf(headers)
     const secret = secretOf(connectionId)
-    // Use the same error whether or not the webhook exists, to avoid revealing that.
+    // Use one error for all cases, so that a caller cannot find out whether the webhook exists.
     const forbidden = new AppError(
       'rpc.forbidden',
       'The delivery is not signed with this webhook’s secret.',

@@ -7,7 +7,7 @@ import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { tokensMatch } from '../../people/index.ts'
 
 const prefix = 'whsec_'
-/** Uses the format that GitLab requires for a signing token. The other secret fields accept any text. */
+/** Uses GitLab's signing token format. GitHub and Gitea accept any string as a secret. */
 export const generateSecret = (): string => `${prefix}${randomBytes(32).toString('base64')}`
 
 const getHeader = (headers: IncomingHttpHeaders, name: string): string => String(headers[name] ?? '')
@@ -41,7 +41,7 @@ export function verifySignature(
   const pairs: ReadonlyArray<readonly [given: string, expected: string]> = [
     [header('x-hub-signature-256').replace(/^sha256=/, ''), hex],
     [header('x-gitea-signature'), hex],
-    // Gitea signs the JSON inside a form, not the form.
+    // For form-encoded webhooks, Gitea signs only the JSON payload.
     [header('x-gitea-signature'), hexOf(extractPayload(body))],
     [header('x-gitlab-token'), secret],
     ...header('webhook-signature')

@@ -14,13 +14,13 @@ import {
 
 export interface NewestFiles {
   readonly source: GitSource
-  /** The Compose files were edited in Swarmdeck, but their commit is gone, so the edits could not be merged. */
+  /** True if edits made in Swarmdeck are lost because their base commit no longer exists. */
   readonly dropsEdits: boolean
 }
 
 /**
- * If both changed a line, the repository wins.
- * @param before the last deploy's files. Errors: as `withRepositoryStack`
+ * Merge conflicts are resolved in favor of the repository. Throws the same errors as `withRepositoryStack`.
+ * @param deployedSource the files of the last deploy
  */
 export function fetchNewestFiles(
   before: GitSource,
@@ -43,7 +43,7 @@ export function fetchNewestFiles(
       const [ours, ancestor] = [before, base].map((source) =>
         source?.files.find((each) => each.path === earlierPath(theirs.path)),
       )
-      // The stored .env has its secret values removed, which is not an edit.
+      // Do not merge .env: the stored copy differs only because its secret values were removed.
       const isChanged =
         ours !== undefined && ancestor !== undefined && ours.text !== ancestor.text && theirs.path !== '.env'
       const isText = [ours, ancestor, theirs].every((each) => each?.encoding === 'utf8')
@@ -71,7 +71,7 @@ export function fetchNewestFiles(
   })
 }
 
-/** The deployed commit's files. A repository that has moved usually still has the commit, and its old address may be dead. */
+/** Reads the deployed commit's files. If the repository URL has changed, tries the new URL first. */
 async function readBase(
   deployed: GitOrigin,
   url: string,
@@ -95,7 +95,7 @@ export async function mergeFiles(
 ): Promise<string> {
   const paths = ['ours', 'base', 'theirs'].map((name) => join(folder, `swarmdeck-${name}`))
   const [into = '', ...others] = paths
-  // Earlier versions cloned with CRLF on Windows. That is not a change to keep.
+  // Ignore CRLF line endings, which older Swarmdeck versions introduced when cloning on Windows.
   const ourText = base.text.includes('\r') ? ours.text : normalizeLineEndings(ours.text)
   for (const [index, text] of [ourText, base.text, theirs.text].entries())
     await writeFile(paths[index] ?? '', text)

@@ -60,13 +60,13 @@ export async function readEarlierCommit(
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<RepositoryStack | null> {
-  // The second attempt keeps a brief outage from looking like a missing commit.
+  // Try twice, so that a brief outage is not mistaken for a missing commit.
   for (let attempt = 0; attempt < 2; attempt += 1)
     try {
       return await readRepository({ url, path, ref: commit }, deps, signal)
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
-      // Each server words a missing commit differently, so check whether the repository responds at all.
+      // Error messages vary by Git server. If the repository is reachable, assume that the commit is missing.
       await listRefs(url, deps, signal)
     }
   return null

@@ -1,4 +1,4 @@
-// Reads Compose files, and the files they reference, from a local folder. No caller can make it read other files.
+// Reads Compose files and the files they reference from a local folder. Other files are never read.
 import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
@@ -79,7 +79,7 @@ export async function readStackFolder(
       const includedPath = joinRelative(directory, each)
       if (yamlExtension.test(includedPath)) {
         await reader.readOptional(includedPath, 'compose')
-        // An included file may have variables of its own.
+        // An included Compose file may have its own .env file.
         await reader.readOptional(joinRelative(includedPath, '../.env'), 'compose')
         queue.push(includedPath)
       }
@@ -263,7 +263,7 @@ export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
     : { path, text: buffer.toString('base64'), encoding: 'base64' }
 }
 
-/** Keeps a leading `..`, because escapes are checked later on the resolved path. */
+/** Keeps a leading `..`. Path traversal is checked later, on the resolved path. */
 function joinRelative(directory: string, path: string): string {
   const parts = directory === '' ? [] : directory.split('/')
   for (const part of path.split('/')) {

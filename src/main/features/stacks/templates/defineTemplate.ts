@@ -17,25 +17,25 @@ export interface TemplateDefinition {
   readonly name: string
   /** The version of the app. */
   readonly version: string
-  /** A short description. Like `asks`, it is hashed, so rewording it offers deployed stacks an update. */
+  /** A short description. It is part of the template's hash, so changing it marks deployed stacks as outdated. */
   readonly sentence: string
   readonly category:
     'Files' | 'Websites' | 'Media' | 'Passwords' | 'Office' | 'Development' | 'Monitoring' | 'Network'
   readonly memory: string
   readonly storage?: string
-  /** The web service and its container port. `published` is the port to suggest without a domain, if different. */
+  /** The web service and its container port. `published` is the suggested published port (default: `port`). */
   readonly site?: {
     readonly service: string
     readonly port: number
     readonly published?: number
     readonly domain?: 'needed'
   }
-  /** The upstream sources that the compose file was last compared with: GitHub repository, and tag, commit or package. */
+  /** The upstream GitHub repositories and versions that the Compose file was last verified against. */
   readonly checkedAgainst: ReadonlyArray<{ readonly repository: string; readonly version: string }>
-  /** Not listed, because its pinned release could not be checked. Deployed stacks and `test:templates` still use it. */
+  /** Hides an unverified template from the list. Deployed stacks and `test:templates` can still use it. */
   readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
-  /** Stacks that are open despite `firstVisit`, because of an answer or an older version of the template. */
+  /** Replaces the `firstVisit` note for stacks that anyone can access because of a form value or an old template. */
   readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
   /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */
@@ -52,7 +52,7 @@ export interface TemplateDefinition {
 const path = 'docker-compose.yml'
 
 export function defineTemplate(definition: TemplateDefinition): Template {
-  // Left out of the digest, so that a reworded note does not offer an update to deployed stacks.
+  // Exclude these fields from the hash, so that changing them does not mark deployed stacks as outdated.
   const { checkedAgainst: _, isHidden = false, firstVisit, openIf, ...template } = definition
   const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
   const { place, creates, secretFiles } = summarizeCompose(compose)

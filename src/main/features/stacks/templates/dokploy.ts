@@ -157,8 +157,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       const host = domain || `${address}:${port ?? ''}`
       const context = { domain: host, freePort, values }
       /**
-       * One pass, so that a dollar sign in a typed value is never expanded.
-       * @param envSoFar for a line of `.env`, where Compose also expands `$$` and the lines before it
+       * Expands variables in a single pass, so that a dollar sign in user input is never expanded.
+       * @param envSoFar the earlier `.env` variables, when expanding a `.env` line; also enables `$NAME` and `$$`
        */
       const interpolate = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
         const pattern = envSoFar === undefined ? /\$\{[^}]+\}/g : /\$(?:\{[^}]+\}|\w+|\$)/g
@@ -166,7 +166,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
           if (match === '$$') return '$'
           if (!match.startsWith('${')) return envSoFar?.get(match.slice(1)) ?? match
           const name = match.slice(2, -1)
-          // A variable wins over the helper of the same name: `${email}` is the address that was typed.
+          // Variables take precedence over generators of the same name, such as `${email}`.
           const variable = name === 'domain' ? undefined : values.get(name)
           return variable ?? generateValue(name, context) ?? envSoFar?.get(name) ?? match
         })

@@ -169,7 +169,7 @@ function publishPort(document: Document, { service, port }: Site, published: num
       isScalar(item) && new RegExp(`(?:^|:)${port}(?:/tcp)?$`).test(String(item.value))
     existing.items = existing.items.filter((item) => !isSame(item))
   }
-  // Quoted: YAML 1.1 reads some such pairs as one number.
+  // Quote the port mapping, because YAML 1.1 parses values such as 22:22 as base-60 numbers.
   const pair = new Scalar(`${published}:${port}`)
   pair.type = 'QUOTE_SINGLE'
   if (isSeq(existing)) existing.add(pair)

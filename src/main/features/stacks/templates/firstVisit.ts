@@ -1,4 +1,4 @@
-// The addresses and the first-visit note of a stack that was created from a template.
+// Provides the URLs and first-login instructions for a stack that was created from a template.
 import type { Service } from '../../../../shared/model/service.ts'
 import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
 import { portAddress } from '../../../../shared/network/portAddress.ts'
@@ -7,7 +7,7 @@ import type { StoredRevision } from '../revisionTable.ts'
 import type { Origin, Template } from './template.ts'
 
 /**
- * The template values that the stack runs with. An update that adds a login protects nothing until it has succeeded.
+ * Returns the template settings of the last successful deploy, because a failed update may not be in effect.
  * @param history newest first
  */
 export function findDeployedOrigin(history: readonly StoredRevision[]): Origin | undefined {
@@ -19,7 +19,7 @@ export function findDeployedOrigin(history: readonly StoredRevision[]): Origin |
 }
 
 /**
- * The addresses come from the running services, because the domain or port may have been edited since the form.
+ * Reads the URLs from the running services, because the domain or port may have changed since the stack was created.
  * @param template undefined for a template from a catalog
  */
 export function describeFirstVisit(

@@ -1,4 +1,4 @@
-// Catalogs are validated with a parser that is looser than the TOML specification, so accept the same mistakes.
+// Parses TOML leniently, because Dokploy catalogs contain syntax errors that Dokploy's own parser accepts.
 import { parse, TomlError } from 'smol-toml'
 
 const MAX_ESCAPE_FIXES = 200

@@ -42,9 +42,9 @@ export interface Template {
   readonly digest: string
   /** Left out of the list of templates. */
   readonly isHidden?: boolean
-  /** For a deployed stack, which may be more open than `entry.firstVisit` says. */
+  /** Returns the first-login instructions for a deployed stack, which may differ from `entry.firstVisit`. */
   readonly firstVisitOf?: (origin: Origin) => FirstVisit
-  /** The service and container port of its page. */
+  /** The service and container port of the app's web interface. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
   /** Errors: `git.*` or `input.invalid` if the template's repository cannot be read. */
   readonly render: (

@@ -53,7 +53,7 @@ export async function upgradeTemplate(
     return {
       ...before,
       files: [...next, ...added],
-      // Unchanged variables are inherited in the main process.
+      // Return only changed variables. The others are inherited from the previous revision.
       env: Object.fromEntries(
         Object.entries(created.env).filter(([name, value]) => previousValues[name] !== value),
       ),
