@@ -40,7 +40,7 @@ export function findElectronPackage(): string | null {
   }
 }
 
-/** An interrupted download leaves a dist folder without the two marker files. */
+/** Returns null if the download is outdated or incomplete. An incomplete download lacks the marker files. */
 function findDownloadedDist(): string | null {
   const packageDir = findElectronPackage()
   if (packageDir === null) return null

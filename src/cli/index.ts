@@ -64,7 +64,7 @@ function explainMissingElectron(): string {
   if (override !== undefined)
     return `ELECTRON_OVERRIDE_DIST_PATH is set to ${override}, but that folder does not contain Electron.`
   return findElectronPackage() === null
-    ? 'Electron, which shows the window, is not installed (npm install -g electron).'
+    ? 'Electron is not installed. To use the desktop window, run: npm install -g electron'
     : 'Electron could not be downloaded. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder of its executable.'
 }
 

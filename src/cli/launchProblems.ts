@@ -10,7 +10,7 @@ export function findLaunchProblem(electron: string, args: readonly string[]): st
   if (DISPLAY + WAYLAND_DISPLAY === '') return 'No display is available, so a window cannot be opened.'
   if (args.includes('--no-sandbox')) return null
   if (process.getuid?.() === 0) {
-    return 'Electron cannot run as root with its sandbox enabled. To get a window, start Swarmdeck as a regular user.'
+    return 'Electron cannot run as root with its sandbox enabled. To use the desktop window, start Swarmdeck as a regular user.'
   }
   return isSandboxBlocked(electron, '/') ? describeBlockedSandbox(electron) : null
 }
@@ -57,6 +57,6 @@ function readOrNull(path: string): string | null {
 function describeBlockedSandbox(electron: string): string {
   const helper = shellQuote(join(dirname(electron), 'chrome-sandbox'))
   return `Electron cannot start its sandbox: this system restricts user namespaces (as Ubuntu does since 23.10).
-To get the window, run this once and start Swarmdeck again:
+To use the desktop window, run this once and start Swarmdeck again:
   sudo chown root:root ${helper} && sudo chmod 4755 ${helper}`
 }

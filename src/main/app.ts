@@ -50,7 +50,10 @@ export interface App {
   readonly people: Pick<TokenStore, 'authenticate'>
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
-  /** Reports running work immediately and the counts within a few seconds. Returns an unsubscribe function. */
+  /**
+   * The listener is called immediately when running work changes, and within a few seconds when a count
+   * changes. Returns an unsubscribe function.
+   */
   onStatusChange(listener: () => void): () => void
   /** Call when the computer wakes up or comes back online. */
   resume(): void
@@ -67,7 +70,7 @@ export interface CloseResult {
 }
 
 const CLOSE_TIMEOUT_MS = 1800
-/** Picks up connections that another process has added. */
+/** How often to connect to all saved clusters, including any that another process has added. */
 const CONNECT_INTERVAL_MS = 10_000
 
 /** The contributions of all features. A missing handler, action kind or tool does not compile. */
@@ -79,7 +82,7 @@ interface AllFeatures {
 
 /** Opens the store in `deps.dataDir`. Errors: `store.failed`. */
 export async function createApp(deps: AppDeps): Promise<App> {
-  // Every call from an earlier feature to a later feature goes through these bindings.
+  // These bindings let a feature call another feature that is created after it.
   const late = {
     activity: lateBinding<ReturnType<typeof createActivityFeature>>('activity'),
     metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),

@@ -26,8 +26,8 @@ if (reply === null) {
 }
 
 async function launch(): Promise<void> {
-  // Electron names the keychain entry after the app before it is ready, and saved passwords belong to the entry `swarmdeck`.
-  // The shell sets the display name once the keychain is open.
+  // Electron derives the keychain entry from the app name, and saved passwords are stored under `swarmdeck`.
+  // The display name is set later, after the keychain is open.
   app.setName('swarmdeck')
   // Windows shows no notifications unless this ID matches the installed shortcut's.
   if (platform === 'win32') app.setAppUserModelId('app.swarmdeck.desktop')
@@ -37,7 +37,7 @@ async function launch(): Promise<void> {
   const profile = join(dataDir, 'chromium')
   mkdirSync(profile, { recursive: true, mode: 0o700 })
   app.setPath('userData', profile)
-  // The lock is per profile, and so per data folder. The running instance receives these options.
+  // Allow one instance per data folder. If an instance is already running, it receives these options.
   if (!app.requestSingleInstanceLock(options)) return app.quit()
   startCompileCache({
     folder: join(profile, 'Node Code Cache'),
@@ -52,7 +52,7 @@ async function launch(): Promise<void> {
 async function exitWithError(error: unknown): Promise<void> {
   // Before the app is ready, Electron on Linux prints the message instead of showing a dialog.
   await app.whenReady()
-  // The error box has no parent, so it could fall behind the empty window.
+  // Close all windows first, because the error dialog has no parent and could be hidden behind them.
   for (const window of BrowserWindow.getAllWindows()) window.destroy()
   const message = errorMessage(error)
   const hint = error instanceof Error && 'hint' in error ? `\n\n${String(error.hint)}` : ''

@@ -24,7 +24,7 @@ export class AppWindow {
     native.on('unresponsive', () => {
       if (this.isClosing) native.destroy()
     })
-    // The back and forward buttons of a mouse
+    // Handle the mouse's back and forward buttons.
     native.on('app-command', (_event, command) => {
       if (command === 'browser-backward') this.send({ kind: 'menu', command: 'back' })
       if (command === 'browser-forward') this.send({ kind: 'menu', command: 'forward' })
@@ -81,8 +81,8 @@ export class AppWindow {
   }
 
   /**
-   * Electron wants the decision synchronously, but a synchronous dialog would block the main process. So the page stays, and
-   * the close or reload is repeated if the user agrees.
+   * Electron needs the decision synchronously, but a synchronous dialog would block the main process. The
+   * unload is therefore blocked first, and the close or reload is repeated if the user confirms.
    */
   async #confirmDiscard(): Promise<void> {
     const choice = await showMessage(this.native, {

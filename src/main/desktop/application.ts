@@ -15,11 +15,11 @@ import { keychainSecrets } from '../core/store/keychain.ts'
 import { version } from '../core/version.ts'
 import { systemFetch } from './systemFetch.ts'
 
-/** The V8 flags would slow the start: they cause more garbage collections, and V8 rejects code that was cached without them. */
+/** The small-heap V8 flags are set after startup, because they add garbage collections and invalidate the compile cache. */
 const SMALL_HEAP_DELAY_MS = 2000
 
 export interface DesktopApplication extends App {
-  /** For the shell's own calls. */
+  /** The API client that the desktop shell uses. */
   readonly client: Client
   serve(wire: RpcTransport, desktopHandlers: Handlers<DesktopContract>): void
 }
@@ -32,7 +32,7 @@ export async function openApplication(
     keychainSecrets(safeStorage, platform),
     loginShellEnvironment({ platform, env }),
   ])
-  // Until now the app had the name of its keychain entry; see index.ts.
+  // Switch to the display name. Until now, the app name had to match the keychain entry (see index.ts).
   app.setName('Swarmdeck')
   Object.assign(env, shellEnv)
   const caller: Caller = { via: 'desktop', user: osUser(env) }

@@ -1,4 +1,4 @@
-// The desktop's own commands. The menu and the page both call them.
+// Desktop-only commands, called from both the native menu and the renderer.
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { app, clipboard, dialog, shell } from 'electron'
@@ -78,7 +78,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
     showMessage(parent(), {
       type: 'info',
       message: 'Copied the diagnostics to the clipboard',
-      detail: 'They contain no passwords, tokens, or names and addresses of clusters.',
+      detail: 'The diagnostics do not include passwords, tokens, cluster names or cluster addresses.',
       buttons: { ok: 'OK' },
     })
 

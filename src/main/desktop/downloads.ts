@@ -1,4 +1,4 @@
-// Files that a page saves: the save dialog, and the outcome.
+// Shows the save dialog for downloads and reports the result to the page.
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'

@@ -3,7 +3,7 @@ import type { ConnectionSummary } from '../../shared/model/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { getClusterStatus, isOffline, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
 
-/** Worst first. A cluster whose state is unknown keeps the icon from claiming that all are healthy. */
+/** Worst first. `unknown` ranks above `healthy`, so the icon shows healthy only if every cluster's state is known. */
 const HEALTH_ORDER = ['critical', 'degraded', 'unknown', 'healthy'] as const
 export type Health = (typeof HEALTH_ORDER)[number]
 
@@ -32,7 +32,7 @@ export function summarizeHealth(
   const clusters = saved
     .map(({ connection: { id, name, demo }, glance }) => {
       const { status, word } = getClusterStatus(glance)
-      // The demo has problems on purpose, and a cluster that the user disconnected has no health.
+      // Ignore the demo, whose problems are intentional, and clusters that the user disconnected.
       const counts = !demo && (status !== 'idle' || isOffline(glance.link))
       return { id, label: `${name}: ${word}`, health: HEALTH_BY_STATUS[status], counts }
     })

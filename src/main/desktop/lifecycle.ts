@@ -40,8 +40,8 @@ export class Lifecycle {
       event.preventDefault()
       this.#ask(() => this.#confirmQuit())
     })
-    // Nobody is there to answer a question in these cases. Registered after the app is ready, the signal handlers replace
-    // Electron's own, which would end the process on a second signal.
+    // Exit without confirmation on a signal or system shutdown. Because these handlers are registered after the
+    // app is ready, they replace Electron's handlers, which would kill the process on a second signal.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()
@@ -142,7 +142,9 @@ export class Lifecycle {
       tray.destroy()
       const running = await application
       const showNotice = () =>
-        windows.showNotice('Canceling operations and restarting stopped services. Swarmdeck then quits.')
+        windows.showNotice(
+          'Canceling operations and restarting stopped services. Swarmdeck will quit when this is done.',
+        )
       const notice = isUserPresent && running.status().runningWork.length > 0 ? showNotice() : null
       const { unfinished } = await running.close()
       if (unfinished.length === 0) exitCode = 0

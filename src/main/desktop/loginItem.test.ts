@@ -56,7 +56,7 @@ describe('Linux', () => {
 })
 
 describe('Windows', () => {
-  /** Like Electron, it compares the whole command, and cuts an unquoted path at its first space to find the executable. */
+  /** Mimics Electron on Windows: compares the whole command, and truncates an unquoted path at its first space. */
   function fakeRegistry() {
     const registry = { command: null as string | null, isApproved: true }
     const unquoted = (path = ''): string => path.replace(/^"(.*)"$/, '$1')

@@ -1,4 +1,4 @@
-// Starting Swarmdeck at login. The operating system holds the setting, so Swarmdeck saves nothing of its own.
+// Manages the start-at-login setting. The operating system stores it, not Swarmdeck.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import type { App } from 'electron'
@@ -27,7 +27,7 @@ export function createLoginItem(deps: LoginItemDeps): LoginItem {
     setEnabled(enabled) {
       item.setEnabled(enabled)
       if (item.isEnabled() === enabled) return
-      throw new AppError('desktop.failed', 'The system did not change whether Swarmdeck starts at login.', {
+      throw new AppError('desktop.failed', 'The operating system did not apply the start-at-login setting.', {
         hint:
           platform === 'darwin'
             ? 'Change it in System Settings ▸ General ▸ Login Items.'

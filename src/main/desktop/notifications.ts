@@ -11,7 +11,7 @@ interface Notice {
 export function createNotifier(windows: Windows, log: Log): (notice: Notice, onClick: () => void) => void {
   // On macOS, the first use of this class asks for permission. That should happen now, while the user is present.
   if (process.platform === 'darwin') Notification.isSupported()
-  /** A notification that is garbage collected no longer reports clicks. */
+  /** Holds references to notifications, because a garbage-collected notification no longer reports clicks. */
   const shown = new Set<Notification>()
   let isRefusalReported = false
 
@@ -21,8 +21,8 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
     isRefusalReported = true
     const hint =
       process.platform === 'darwin'
-        ? 'Allow them in System Settings ▸ Notifications ▸ Swarmdeck, or add a webhook on the Alerts page.'
-        : 'Allow them in your system settings, or add a webhook on the Alerts page.'
+        ? 'Allow notifications in System Settings ▸ Notifications ▸ Swarmdeck, or add a webhook on the Alerts page.'
+        : 'Allow notifications in your system settings, or add a webhook on the Alerts page.'
     windows.sendQuietly({ kind: 'notificationRefused', title, body, reason, hint })
   }
 

@@ -27,7 +27,7 @@ const USAGE = `Options of the Swarmdeck desktop app:
   --help       show this help`
 
 /**
- * The reply to a command line that should not open a window, or null.
+ * Returns the text and exit code for arguments such as --help that do not open a window. Null otherwise.
  * @param args the arguments after the name of the executable
  */
 export function terminalReply(

@@ -1,8 +1,8 @@
-// What Chromium may load and do: Swarmdeck's own pages, and nothing else.
+// Restricts the Chromium session to Swarmdeck's own pages and denies unneeded permissions.
 import { protocol, session, type WebContents, type WebPreferences } from 'electron'
 import type { Assets } from '../server/assets.ts'
 
-/** Not `file:`, so that the pages have an origin and a content security policy. */
+/** A custom scheme is used instead of `file:`, so that pages have an origin and a content security policy. */
 export const APP_ORIGIN = 'app://swarmdeck'
 
 export const isAppUrl = (url: string): boolean => url === APP_ORIGIN || url.startsWith(`${APP_ORIGIN}/`)

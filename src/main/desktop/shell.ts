@@ -16,9 +16,9 @@ import { configureSession, waitForPageScript } from './session.ts'
 import { StatusTray } from './tray.ts'
 import { Windows } from './windows.ts'
 
-/** At login, the panel with the tray can start after Swarmdeck. */
+/** How long to wait for the system tray, which can start later than Swarmdeck at login. */
 const TRAY_WAIT_SECONDS = 10
-/** The application must start even if the page fails to load. */
+/** How long to wait for the page's script before loading the application anyway. */
 const PAGE_HEAD_START_MS = 1000
 
 interface ShellOptions {
@@ -45,7 +45,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
   const isHidden =
     options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
   const application = (async () => {
-    // Loading the application blocks this process, which also serves the page. With its script, the page can start meanwhile.
+    // Loading the application blocks this process. Serve the page's script first, so that both load in parallel.
     if (!isHidden) await waitForPageScript(PAGE_HEAD_START_MS)
     const { openApplication } = await import('./application.ts')
     const opened = await openApplication({ dataDir, log, confirm })

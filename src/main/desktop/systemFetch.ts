@@ -42,7 +42,7 @@ export const systemFetch: typeof fetch = async (input, init) => {
 
 interface Exchange {
   readonly response: Response
-  /** Where a redirect leads. */
+  /** The redirect target, or null if the response is not a redirect. */
   readonly next: { readonly url: string; readonly method: string } | null
 }
 

@@ -1,4 +1,4 @@
-// The tray icon: the health of the worst cluster, and a menu with all of them.
+// The tray icon shows the health of the least healthy cluster. Its menu lists all clusters.
 import { isDeepStrictEqual } from 'node:util'
 import { app, Menu, Tray } from 'electron'
 import type { HealthSummary } from './health.ts'

@@ -43,8 +43,9 @@ export function updateWindowState(dataDir: string, changes: Partial<WindowState>
 }
 
 /**
- * The saved bounds, fitted into the screen that shows at least a quarter of them. Without such a screen, the default size.
- * @param workAreas of all screens, the primary one first
+ * Fits the saved bounds into the screen that contains at least a quarter of the window. Returns the default
+ * size if no screen does.
+ * @param workAreas the work area of each screen, with the primary screen first
  */
 export function fitBounds(saved: Rectangle | null, workAreas: readonly Rectangle[]): Rectangle | Size {
   const area = saved && workAreas.find((each) => overlap(saved, each) >= (saved.width * saved.height) / 4)

@@ -1,4 +1,4 @@
-// Creates the windows, and knows which one the user worked in last.
+// Creates windows and tracks which window was focused last.
 import { join } from 'node:path'
 import { BrowserWindow, Menu, nativeTheme, screen, type BrowserWindowConstructorOptions } from 'electron'
 import type { DesktopEvent } from '../../shared/contract/desktop.ts'
@@ -27,7 +27,7 @@ export class Windows {
   #open: AppWindow[] = []
   /** Events that occurred while no window was open. */
   readonly #pending: DesktopEvent[] = []
-  /** A window that is opened from the tray continues on this page. */
+  /** The route to restore when a window is reopened from the tray. */
   #lastRoute = '/'
   #manual: BrowserWindow | null = null
 
@@ -112,7 +112,7 @@ export class Windows {
     // The window is shown at once instead of on `ready-to-show`, which never fires if the GPU process fails.
     const window = new BrowserWindow({
       title: 'Swarmdeck',
-      // The page's own background, so that nothing flashes before the first paint
+      // Match the page's background color to avoid a flash before the first paint.
       backgroundColor: nativeTheme.shouldUseDarkColors ? '#10171A' : '#F4F7F8',
       // Other systems take the icon from the executable.
       ...(process.platform === 'linux' && { icon: join(this.#deps.outDir, 'renderer', 'icon.png') }),

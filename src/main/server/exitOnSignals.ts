@@ -44,7 +44,7 @@ export function exitOnSignals({ app, server, log, print }: Host): void {
 
   const onSignal = (signal: NodeJS.Signals): void => {
     if (firstSignalAt !== null) {
-      // A closed terminal can send SIGHUP more than once, and nobody is there to ask for a forced exit.
+      // Never force an exit on SIGHUP, because a closed terminal can send it more than once.
       if (signal === 'SIGHUP' || performance.now() - firstSignalAt < DUPLICATE_SIGNAL_WINDOW_MS) return
       log('warn', 'The browser host is exiting without waiting for the cleanup', { signal })
       print('swarmdeck: exiting now. Services may stay stopped or paused until Swarmdeck starts again.')

@@ -7,7 +7,7 @@ export interface HeadlessOptions {
   readonly port: number
   /** Null if the token comes from a file or is generated. */
   readonly token: string | null
-  /** This and the next two paths are absolute. */
+  /** `tokenFile`, `keyFile` and `dataDir` are absolute paths. */
   readonly tokenFile: string | null
   readonly keyFile: string | null
   /** Null for the default location. */

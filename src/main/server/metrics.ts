@@ -35,7 +35,7 @@ export interface ScrapeResult {
 /** A scrape must finish before Prometheus times out (10 s by default). */
 const SCRAPE_TIMEOUT_MS = 8_000
 
-/** Scrapes all saved connections in parallel, or only the given one. An unresponsive one has `swarmdeck_up` 0. */
+/** Scrapes the given connection, or all connections in parallel. An unresponsive cluster reports `swarmdeck_up 0`. */
 export async function scrape(
   client: Client,
   connectionId: string | null,
@@ -67,7 +67,7 @@ export async function scrape(
       }
     }),
   )
-  // Reading a node's metrics keeps a connection open, so with many clusters only some are read.
+  // Limit the clusters whose resource usage is read, because each node needs an open connection.
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )

@@ -27,7 +27,7 @@ export function acceptWebSocketTransports<Session extends { readonly leave: () =
   const server = new WebSocketServer({
     noServer: true,
     maxPayload: MAX_CLIENT_FRAME_LENGTH,
-    // Never echo the token: only the plain name is ever chosen.
+    // Always select the plain subprotocol, so that the token is never echoed back.
     handleProtocols: (offered) => (offered.has(protocol) ? protocol : false),
   })
   return {

@@ -12,7 +12,7 @@ import { toExitEvent } from './exitEvent.ts'
 export interface ActivityFilter {
   readonly name?: string | undefined
   readonly since?: number | undefined
-  /** The newest events are returned. */
+  /** The maximum number of events. If more match, the newest are returned. */
   readonly limit: number
 }
 
@@ -44,16 +44,16 @@ export interface ActivityStore {
 
 const DAY_MS = 24 * 3_600_000
 const EVENT_RETENTION_MS = 400 * DAY_MS
-/** Per swarm. Enough for a year of 50 updates a day. */
+/** The event limit per swarm, which is enough for 50 updates a day for a year. */
 const MAX_EVENTS = 20_000
-/** As far as charts go back. */
+/** Task exits are retained for the longest time range that charts show. */
 const EXIT_RETENTION_MS = 31 * DAY_MS
 /** A hard limit per swarm. */
 const MAX_EXIT_ROWS = 100_000
-/** Old rows are pruned per swarm, and exits are downsampled per service. */
+/** How many writes trigger a cleanup: pruning counts per swarm, and downsampling counts per service. */
 const WRITES_PER_PRUNE = 20_000
 const EXITS_PER_DOWNSAMPLE = 500
-/** After a longer pause, the next exit starts a new event. */
+/** Exits that are further apart than this are recorded as separate events. */
 const MAX_SERIES_GAP_MS = 10 * 60_000
 /** Shorter interruptions are not shown as gaps. */
 const MIN_GAP_MS = 60_000
@@ -84,7 +84,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
   const written = new Map<string, number>()
   const isDue = (id: string, size: number, every: number): boolean => {
-    // The first write is always due, because the previous process may have exited before its cleanup.
+    // Always clean up on the first write, because the previous process may have exited before its cleanup.
     const count = (written.get(id) ?? every) + size
     written.set(id, count >= every ? 0 : count)
     return count >= every
@@ -106,12 +106,14 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
 
   const prune = (swarmId: string): void => {
     const now = Date.now()
-    for (const [table, time, kept, maxRows] of [
+    for (const [table, time, retentionMs, maxRows] of [
       ['activity', 'at', EVENT_RETENTION_MS, MAX_EVENTS],
       ['task_exits', 'at', EXIT_RETENTION_MS, MAX_EXIT_ROWS],
       ['watched_times', 'until', EVENT_RETENTION_MS, MAX_EVENTS],
     ] as const) {
-      database.prepare(`DELETE FROM ${table} WHERE swarm_id = ? AND ${time} < ?`).run(swarmId, now - kept)
+      database
+        .prepare(`DELETE FROM ${table} WHERE swarm_id = ? AND ${time} < ?`)
+        .run(swarmId, now - retentionMs)
       database
         .prepare(
           `DELETE FROM ${table} WHERE swarm_id = ?1 AND ${time} <

@@ -10,7 +10,7 @@ import {
   type NetworkNames,
 } from '../services/index.ts'
 
-/** As in `image web:1.0 → web:2.0`. @param before PreviousSpec @param after Spec */
+/** Returns lines such as `image web:1.0 → web:2.0`. `before` is the service's PreviousSpec and `after` its Spec. */
 export function describeServiceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {
   const [previous, current] = [before, after].map((spec) =>
     serviceFields(canonicalizeSpec(recordOf(spec), networks)),
@@ -24,7 +24,7 @@ export function describeServiceChanges(before: unknown, after: unknown, networks
   )
 }
 
-/** These fields can contain passwords, and there is no way to detect which part is one. */
+/** The values of these fields are omitted entirely, because any part of them could be a password. */
 const mayHoldSecrets = /^(?:command|entrypoint|healthcheck\.test|deploy\.labels\.swarmdeck\.app\.previews)$/
 const MAX_VALUE_LENGTH = 80
 

@@ -11,7 +11,7 @@ export interface ExitEventContext {
   readonly series: SwarmEvent | null
 }
 
-/** As in `failed 38 times in 1 h, last: exited with code 137 (killed) after 43 s on node1`. */
+/** Example text: `failed 38 times in 1 h, last: exited with code 137 (killed) after 43 s on node1`. */
 export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEventContext): SwarmEvent {
   const times = Number(series?.attributes['times'] ?? 0) + 1
   const since = series?.attributes['since'] ?? new Date(at).toISOString()
@@ -41,7 +41,7 @@ function describeExit({ ran, why, startedAt, at }: Exit, node: string | undefine
   return `${ran ? 'stopped' : 'could not start'}${after}${on}: ${reason}`
 }
 
-/** As in `43 s`, `12 min` or `3 h`. */
+/** For example, `43 s`, `12 min` or `3 h`. */
 function formatDuration(ms: number): string {
   const seconds = Math.max(1, Math.round(ms / 1000))
   if (seconds < 120) return `${seconds} s`

@@ -30,18 +30,18 @@ export interface ContainerExit {
   readonly startedAt: number
 }
 
-/** One change emits several events. Keep this short, because the next change overwrites PreviousSpec. */
+/** Batches the events of a single change. Keep the delay short, because the next change overwrites PreviousSpec. */
 const EVENT_BATCH_MS = 100
-/** It takes this long to learn whether a task exited because its node restarted. */
+/** Delay before an exit is recorded, to allow time to detect whether a node restart caused it. */
 const EXIT_SETTLE_MS = 8_000
 const EXIT_CHECK_INTERVAL_MS = 2_000
-/** If Swarmdeck is killed, up to this much of the recorded period is later treated as unwatched. */
+/** How often recording progress is saved. After a crash, the time since the last checkpoint counts as a gap. */
 const CHECKPOINT_INTERVAL_MS = 30_000
 /** The ids are part of the URL, whose length is limited. */
 const IDS_PER_REQUEST = 100
-/** If more services or nodes changed, the rest get no change details. */
+/** The maximum number of changed services or nodes for which change details are computed. */
 const MAX_DIFFED_OBJECTS = 200
-/** Per round. */
+/** The maximum number of containers to inspect each time exits are recorded. */
 const MAX_INSPECTED_CONTAINERS = 5
 const INSPECT_TIMEOUT_MS = 5_000
 
@@ -138,7 +138,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   async function recordExits(): Promise<void> {
     const fresh = collectNewExits(EXIT_SETTLE_MS)
     const inspected = fresh.slice(0, MAX_INSPECTED_CONTAINERS).map(async (batch) => {
-      // Of consecutive exits, inspect only the last.
+      // Inspect only the most recent exit of each service.
       const last = batch.exits.at(-1)
       if (last === undefined || !last.ran) return batch
       try {
@@ -302,7 +302,7 @@ const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
       !(attributes['updatestate.new'] === 'updating' && Object.keys(attributes).every(isStatus))
 const isStatus = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
-/** Converts to local time. Each manager timestamps a removal differently, so its id omits the time. */
+/** Converts to this computer's clock. Removal ids omit the time, because each manager reports a different time. */
 function toStoredEvent(event: SwarmEvent, clockSkewMs: number): SwarmEvent {
   const id = event.action === 'remove' ? `${event.type}-remove-${event.actorId}` : event.id
   return { ...event, id, at: new Date(Date.parse(event.at) - clockSkewMs).toISOString() }

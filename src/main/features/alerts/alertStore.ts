@@ -37,7 +37,7 @@ const alertDetails = alert.pick({
 })
 
 export interface StoredAlert {
-  /** The same for every alert about the same problem. */
+  /** Identifies the problem. Repeated alerts about one problem share a key. */
   readonly key: string
   readonly alert: Alert
   /** When each channel was last notified, by channel id. */
@@ -59,7 +59,7 @@ export interface AlertStore {
   listAfter(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Open alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
-  /** Across all clusters. 0 if there are no alerts. */
+  /** The highest alert id across all clusters, or 0 if there are no alerts. */
   newestId(): number
   /** Alerts in any cluster that fired or were resolved after `time`. */
   listChangedSince(time: string): Alert[]
@@ -69,7 +69,7 @@ export interface AlertStore {
   /** @param shouldNotify whether the channels that received the alert also receive its resolution */
   resolve(id: number, now: number, shouldNotify: boolean): void
   mute(ids: readonly number[], until: string | null): void
-  /** Records when a channel was notified. Null records that it has received the resolution. */
+  /** Records when a channel was notified. Pass null once the channel has been notified that the alert is resolved. */
   markNotified(ids: readonly number[], channelId: string, at: string | null): void
 }
 

@@ -115,7 +115,7 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
 function startPolling(): void {
   vi.useFakeTimers()
   const wake = new WakeWatch(() => true, log)
-  // Without its own timer, the alert timer is the first to fire after a sleep.
+  // Stop the wake detector's timer, so that the alert timer fires first after a sleep.
   wake.close()
   const stop = alerts.start(() => true, wake)
   onTestFinished(() => {
@@ -306,7 +306,7 @@ it.each([false, true])('does not resolve a node while it is down again; muted: %
   const delivered = () => [...alertStore.listFiring('a').values()].every(({ told: by }) => id in by)
   check(['w1', 'w2'], 0, 1, 1.5)
   await poll(delivered).toBe(true)
-  // The end of w1's first outage is held back, because w2 is still down.
+  // The "resolved" message for w1's first outage is delayed, because w2 is still down.
   check(['w2'], 2, 3)
   check(['w1', 'w2'], 3.1, 4.1, 4.5)
   await poll(delivered).toBe(true)

@@ -37,21 +37,21 @@ export interface AlertsDeps {
     ClusterSnapshot & {
       readonly id: string
       readonly demo: boolean
-      /** Unreachable because this computer is offline: its alerts neither start nor end, and no channel is notified. */
+      /** True if this computer is offline. The cluster's alerts then neither fire nor resolve, and nothing is sent. */
       readonly isOffline?: boolean
     }
   >
-  /** The state of Swarmdeck itself. */
+  /** Returns the results of Swarmdeck's own health checks. */
   readonly self?: () => { readonly checks: SelfChecks; readonly isOffline: boolean }
   readonly log: Log
   readonly fetch?: typeof fetch
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** A problem that returns within this time is not resolved, because tasks are replaced all the time. */
+/** How long a problem must be gone before its alert resolves. Prevents flapping while tasks are replaced. */
 const RESOLVE_DELAY_MS = 60_000
 const HOUR_MS = 3_600_000
-/** Wi-Fi needs some seconds after a wake, which is not worth a notification. */
+/** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */
 const OFFLINE_NOTICE_DELAY_MS = 20_000
 
 const SELF = { id: NO_CLUSTER, name: 'Swarmdeck', demo: false }
@@ -64,9 +64,9 @@ const OFFLINE_NOTICE = {
 
 export class Alerts {
   readonly #deps: AlertsDeps
-  /** When each problem was first seen, until its alert fires. */
+  /** When each problem was first seen. The entry is removed when the alert fires. */
   readonly #pendingSince = new Map<string, number>()
-  /** When each problem disappeared, until its alert is resolved. */
+  /** When each problem disappeared. The entry is removed when the alert resolves. */
   readonly #clearedSince = new Map<string, number>()
   readonly #notifier: Notifier
 
@@ -128,7 +128,7 @@ export class Alerts {
     signal: AbortSignal,
   ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
     let last = new Date().toISOString()
-    // Counted in polls, so that time asleep does not count.
+    // Count polls instead of elapsed time, to exclude time that the computer spent asleep.
     let offlinePolls = 0
     while (!signal.aborted) {
       await pause(POLL_INTERVAL_MS, signal)
@@ -162,7 +162,7 @@ export class Alerts {
         const ended = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !ended.includes(each))
         const name = clusterNames.get(id) ?? ''
-        // In this order, so that "resolved" is never the last notice about a problem that came back.
+        // Send resolutions first, so that "resolved" is never the last notification about a problem that has recurred.
         if (ended.length > 0) yield { connectionId, ...buildDesktopNotification('resolved', ended, name) }
         if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
       }
@@ -231,7 +231,7 @@ export class Alerts {
     return this.#notifier.test(id)
   }
 
-  /** Time in which nothing could be observed does not count toward a rule's waiting time. @param clusterId default: all */
+  /** Resets the fire and resolve delays after a period without monitoring, for one cluster or (by default) for all. */
   #restartWaiting(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
       for (const key of times.keys())
@@ -259,7 +259,7 @@ export class Alerts {
       }
       const since = this.#pendingSince.get(scopedKey(each.key)) ?? now
       this.#pendingSince.set(scopedKey(each.key), since)
-      // The demo's problems are meant to predate the process, so they fire immediately.
+      // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
       return [{ ...each, isDue: cluster.demo || now - since >= each.rule.minutes * 60_000 }]
     })
     const isLoss = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))

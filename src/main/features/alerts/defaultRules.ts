@@ -1,4 +1,5 @@
-// The default alert rules. Their names are stored, sent to webhooks and compared in a move to the always-on host.
+// The default alert rules. Do not rename them: the names are stored, sent to webhooks, and compared when a
+// cluster moves to the always-on host.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 
 const rule = (id: string, name: string, when: AlertRule['when'], minutes: number, on = true): AlertRule => ({
@@ -46,5 +47,5 @@ export const defaultAlertRules: AlertRule[] = [
   rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),
 ]
 
-/** Settings that were saved without an `offered` list already had these rules. */
+/** The default value of `offered`, for settings that were saved before that field existed. */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)

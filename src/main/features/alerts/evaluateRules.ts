@@ -85,7 +85,7 @@ export type SelfCheck =
   | null
 export type SelfChecks = Readonly<Record<Condition<'self'>['what'], SelfCheck>>
 
-/** @param isOffline nothing outside this computer can be checked */
+/** @param isOffline if true, checks that need the network are treated as unknown */
 export function evaluateSelfRules(
   rules: readonly AlertRule[],
   checks: SelfChecks,
@@ -176,7 +176,7 @@ function getRemedy({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetail
     }
   if (rule !== undefined)
     return {
-      remedy: 'The rule’s runs show the details.',
+      remedy: 'See the rule’s run history for details.',
       link: { kind: 'rule', id: rule.id, name: rule.name },
     }
   return { remedy: remedy ?? 'See the Activity page for details.', link: null }
@@ -218,9 +218,9 @@ function observeUsage(
           because: null,
           remedy:
             of === 'service'
-              ? 'Increase its limit, or spread the work over more replicas.'
+              ? 'Increase the service’s limit, or spread the work over more replicas.'
               : metric === 'disk'
-                ? 'Open Machine on the node’s page to see disk usage and free up space.'
+                ? 'Open the Machine tab on the node’s page to see disk usage and free up space.'
                 : null,
           link,
         },

@@ -17,11 +17,11 @@ export interface Failure {
   readonly stack?: string
   /** Links the alert to the Backups page. */
   readonly isBackup?: boolean
-  /** What to do, if no page shows it. */
+  /** A suggested fix, for failures that have no page to link to. */
   readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
-  /** Tokens that are limited to stacks see the alert only if these objects are theirs. */
+  /** The affected resources. A stack-scoped token sees the alert only if it has access to them. */
   readonly concerns?: StackResources
 }
 

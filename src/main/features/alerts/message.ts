@@ -24,7 +24,7 @@ export interface AlertNotification {
 
 /** Discord's limit. Telegram allows 4,096 characters, Mattermost up to 16,383 and Slack 40,000. */
 export const MAX_TEXT_LENGTH = 2_000
-/** Applies to each alert in a message with several. */
+/** The length limit per alert, in a message that lists several alerts. */
 const MAX_LINE_LENGTH = 300
 const MAX_LISTED_ALERTS = 100
 

@@ -38,18 +38,18 @@ interface Backoff {
 export type Channel = Omit<AlertChannel, 'usable'>
 
 const HOUR_MS = 3_600_000
-/** Doubles after each further failure. */
+/** The delay before the first retry. It doubles after each further failure. */
 const INITIAL_BACKOFF_MS = 60_000
 const MAX_BACKOFF_MS = 15 * 60_000
 /** Slack accepts one message per second. */
 const SEND_INTERVAL_MS = 1_100
 /** An outage raises its alerts gradually, so they are sent once no new alert has fired for this long. */
 const GROUP_WAIT_MS = 10_000
-/** Measured from the first alert of a group. */
+/** The longest that grouping may delay the first alert of a group. */
 const MAX_GROUP_WAIT_MS = 30_000
-/** How long a resolved alert waits for others to resolve. */
+/** How long to delay a "resolved" message, so that it can be grouped with other resolutions. */
 const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
-/** A retry is shorter, in case the message was rejected for its length. */
+/** Retried messages are truncated to this length, in case the original was rejected as too long. */
 const RETRY_TEXT_LENGTH = 500
 
 /** Whether to wait for more alerts before sending the ones that fired at these times. */

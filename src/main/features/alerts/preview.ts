@@ -21,7 +21,7 @@ export interface PreviewDeps {
 
 const MINUTE_MS = 60_000
 const DAY_MS = 24 * 60 * MINUTE_MS
-/** A swarm may have thousands of services, and each has a history to read. */
+/** Limits the services in a preview, because reading the history of thousands of services would be slow. */
 const MAX_SERVICES = 10
 
 export const previewRule = async (rule: AlertRule, deps: PreviewDeps, now: number): Promise<RulePreview> =>

@@ -1,4 +1,4 @@
-// The move to the always-on host as an action, and the resumption of a move that was interrupted.
+// The action that moves a cluster to the always-on host, or resumes an interrupted move.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -37,9 +37,11 @@ export class Moves {
       preview: ({ resume, heartbeat }) => {
         const host = this.#connection.require().name
         const text = resume
-          ? `Rules that ${host} confirms are removed from this computer.`
+          ? `Each rule is removed from this computer after ${host} confirms that it has received the rule.`
           : `The rules of ${name}${heartbeat ? ' and the heartbeat' : ''} move to ${host}.`
-        const detail = resume ? '' : 'Credentials, stacks and webhooks are copied, unless the host has them.'
+        const detail = resume
+          ? ''
+          : 'Credentials, stacks and webhooks are copied if the host does not already have them.'
         return {
           title: `Move ${name} to ${host}?`,
           intro: 'Settings ▸ Always-on host lists what would move.',
@@ -73,7 +75,7 @@ export class Moves {
       const unresolved = handovers.describe(connectionId)
       if (unresolved !== null)
         throw new AppError('engine.conflict', `An earlier move is not finished. ${unresolved}.`, {
-          hint: 'It finishes automatically once the host responds. Move again after that.',
+          hint: 'The earlier move finishes automatically when the host responds. Try again after that.',
         })
       // A host of another version could drop state that a rule needs.
       const host = await this.#connection.use((remote) => this.#connection.requireSameVersion(remote))

@@ -1,4 +1,4 @@
-// The move as an operation between two applications, interrupted at every request that changes the host.
+// Tests a move between two app instances, interrupting it at every request that changes the host.
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { readRules } from './handover.ts'
@@ -59,7 +59,7 @@ async function setUp() {
     connectionId,
     start,
     move: async (on = desktop) => waitForEnd(on.client, (await start(on)).id),
-    /** Here and on the host. */
+    /** Returns the state of the desktop app and of the host. */
     state: (on = desktop) => Promise.all([stateOf(on, connectionId), stateOf(host, remoteId)]),
     /** Runs `act` once, at a request such as `alwaysOn.takeRule after 2`. */
     at: (point: string, act: () => unknown) => {
@@ -165,7 +165,7 @@ it('removes nothing that the host does not list afterward', async () => {
 })
 
 describe('an interruption', () => {
-  // Both lead to the same recovery code, so most requests need only one of the two.
+  // Both kinds of interruption use the same recovery code, so most requests are tested with only one.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],
@@ -260,7 +260,7 @@ describe.each([
       how === 'quitting'
         ? desktop.app.close()
         : desktop.client.actions.detach({ operationId: id }).then(() => waitForEnd(desktop.client, id))
-    // Only the handover waits for its response.
+    // Only the handover step keeps waiting for the host's response, so release that response.
     if (expected === MOVED) released.resolve()
     await ended
     const current = how === 'quitting' ? await openInstance({ homeDir: desktop.app.home }) : desktop

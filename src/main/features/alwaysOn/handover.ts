@@ -1,6 +1,6 @@
 // Hands rules over to the always-on host so that no rule runs twice or gets lost. The steps are: write the journal,
-// disable the rules locally, send them, read them back by id, and remove them locally. Once the journal is written,
-// a request may have arrived, so only the host's response can decide the outcome.
+// disable the rules locally, send them, read them back by id, and remove them locally. After the journal is
+// written, the host may already have the rules, so recovery must query the host before re-enabling them.
 import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -17,7 +17,7 @@ import { digestUrl } from './moveAlerts.ts'
 export interface RuleTransfer {
   find(id: string): AutomationRule | null
   isRunning(id: string): boolean
-  /** Changes nothing else, so a run that is due stays due. */
+  /** Leaves the next run time unchanged, so a run that is due stays due. */
   setEnabled(id: string, on: boolean): void
   export(id: string): MovedRule | null
   import(moved: MovedRule): void
@@ -40,9 +40,9 @@ const handoverState = z.object({
     z.object({
       id: z.string(),
       wasOn: z.boolean(),
-      /** An identical rule on the host, which takes over instead. */
+      /** The id of an identical rule that the host already has. That rule is used instead of a new copy. */
       twinId: z.string().optional(),
-      /** The host had an older rule with this id, so finding the id there proves nothing. */
+      /** True if the host had an older rule with this id, so the id's presence does not prove a successful transfer. */
       replaces: z.boolean(),
     }),
   ),
@@ -72,7 +72,7 @@ export interface HandoverDeps {
   readonly heartbeat: Pick<Heartbeats, 'url' | 'remove'>
 }
 
-/** Short, because quitting waits for a handover. */
+/** This timeout is short, because shutdown waits for a running handover. */
 const REQUEST_TIMEOUT_MS = 15_000
 
 export async function readRules(
@@ -111,7 +111,7 @@ export class Handovers {
     const { rules: remote } = await readRules(remoteHost.client, options.remoteId)
     const local = ruleIds.flatMap((id) => rules.find(id) ?? [])
     const entries = local.map((rule) => {
-      // A copy that is turned off here must not turn off the one that the host runs.
+      // A disabled local rule must not overwrite an enabled rule on the host.
       const replaces = remote.some(({ id, on }) => id === rule.id && (rule.on || !on))
       const wanted = describeWork({ ...rule, actions: renameDestinations(rule, options.destinations) })
       const duplicate = remote.find(
@@ -152,7 +152,7 @@ export class Handovers {
       if (isForeign) return []
       const isChosen = link.chosen()?.name === state.host
       if (isChosen && error === null) return [connectionId]
-      // The user gave up on that host, and has turned each rule on again or removed it.
+      // Abandon the handover if the user has detached the host and re-enabled or removed every rule.
       if (!isChosen && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
         if (state.followsLabels) rules.followLabels(connectionId, true)
         journal.setRecovery(operationId, null)
@@ -189,7 +189,7 @@ export class Handovers {
               target: host,
               text: `The move to ${host} is not finished`,
               because: `${this.describe(connectionId)}. ${error}`,
-              remedy: `It finishes automatically once ${host} responds. If ${host} is gone for good, forget it in Settings and turn the rules on again in Automation.`,
+              remedy: `The move finishes automatically when ${host} responds. If ${host} is permanently offline, choose Forget host in Settings and re-enable the rules on the Automation page.`,
             },
           ],
     )
@@ -220,7 +220,7 @@ export class Handovers {
     }
   }
 
-  /** Safe to repeat from any point. */
+  /** Transfers the rules. Idempotent, so it can be retried after an interruption. */
   async #transfer({ connectionId, state }: Handover, { client, name: host }: RemoteHost): Promise<Result> {
     const { rules, heartbeat } = this.#deps
     const { remoteId } = state
@@ -238,7 +238,7 @@ export class Handovers {
     const before = await readRemote()
     for (const { id, wasOn, twinId, replaces } of state.rules) {
       const moved = rules.export(id)
-      // A rule that is on again was kept here by the user, or the process died before turning it off.
+      // Skip a locally enabled rule: either the user re-enabled it, or the process died before disabling it.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
       if (rules.isRunning(id))
         rejections.set(id, 'It is currently running. Repeat the move when it has finished.')
@@ -300,7 +300,7 @@ const describeWork = ({ when, actions }: AutomationRule): string =>
     ),
   ])
 
-/** The rule that takes over must not retry an image that was rolled back here. */
+/** Copies the rolled-back images to the host's identical rule, so that the host does not retry them. */
 const withRejectedImages = (duplicate: AutomationRule['actions'], local: AutomationRule['actions']) =>
   duplicate.map((action, index) => {
     const source = local[index]

@@ -106,7 +106,7 @@ export class Heartbeats {
     const url = store.secrets.get(owners.heartbeat(id))
     const error =
       url === null
-        ? 'Its URL is not available to the Swarmdeck that runs the rules. Enter it again there.'
+        ? 'The heartbeat URL is not available to the Swarmdeck instance that runs the rules. Enter the URL again in that instance.'
         : await ping(url, deps.fetch ?? fetch, work.signal)
     const current = work.signal.aborted ? null : this.#document.read()
     if (current?.id !== id) return null

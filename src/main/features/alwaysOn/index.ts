@@ -1,4 +1,4 @@
-// Everything that keeps rules running day and night: the always-on host, the move to it, and the heartbeat.
+// Keeps rules running unattended: manages the always-on host, moves clusters to it, and sends the heartbeat.
 import { hostname } from 'node:os'
 import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -27,7 +27,7 @@ export type { RuleTransfer } from './handover.ts'
 
 const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000
-/** Each attempt is an operation with an audit entry, so one that keeps failing is not repeated with every check. */
+/** The delay between attempts to resume a move. It is long because each attempt adds an audit log entry. */
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
 interface AlwaysOnFeatureDeps
@@ -111,7 +111,7 @@ export function createAlwaysOnFeature(
 
   /** Checks the host, and resumes one interrupted move if it responds. */
   async function watchHost(now: number): Promise<void> {
-    // A check that times out closes the connection, which a running move is using.
+    // Skip the check during a move, because a timeout would close the connection that the move is using.
     if (moves.isRunning || !(await hostWatch.checkIfDue(now)) || moves.isRunning || work.signal.aborted)
       return
     const resumable = handovers.review(hostWatch.status()?.error?.message ?? null)
@@ -144,7 +144,7 @@ export function createAlwaysOnFeature(
       stopPolling()
       unsubscribe()
       try {
-        // A service also stops cleanly when its machine shuts down, and that is downtime.
+        // For a systemd service, even a clean stop counts as downtime, because a server shutdown looks the same.
         if (lease.held && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)
@@ -165,7 +165,7 @@ export function createAlwaysOnFeature(
       heartbeat: heartbeat.check(),
       downtime: downtime.check(hostname(), Date.now()),
     }),
-    /** Where rules run. */
+    /** Returns the always-on host, which may be this computer, or null if there is none. */
     machine: () => {
       if (isService) return { name: hostname(), here: true }
       const configured = hostConnection.chosen()

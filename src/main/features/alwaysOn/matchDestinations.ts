@@ -12,10 +12,9 @@ export interface DestinationMatch {
 
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/i
 
-/** Whether the URL means something else on another machine. */
 export const isLoopbackUrl = (url: string): boolean => LOOPBACK.test(URL.parse(url)?.hostname ?? '')
 
-/** @returns null for a location that means something else on another machine */
+/** Returns a key for comparing locations, or null if the location is local to this computer. */
 function locationOf(place: BackupLocation): string | null {
   if (place.kind === 's3') {
     const url = URL.parse(place.url)

@@ -1,4 +1,4 @@
-// Moves rules between two real applications. Only what would need a network is faked: connection tests and destinations.
+// Moves rules between two real app instances. Only connection tests and backup destinations are faked.
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { contract, type Client } from '../../../shared/contract/index.ts'

@@ -39,8 +39,8 @@ export interface Move {
 }
 
 /**
- * Every step but the last only adds to the host and skips what the host has, so it can be interrupted and repeated. The last
- * step hands the rules over. Errors: `input.invalid` if the cluster cannot move.
+ * The last step hands over the rules. Earlier steps only copy data that the host is missing, so they can be
+ * interrupted and repeated. Errors: `input.invalid` if the cluster cannot move.
  */
 export async function prepareMove(
   connection: Connection,
@@ -54,7 +54,7 @@ export async function prepareMove(
     (await localClient.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
   if (swarmId === null)
     throw new AppError('input.invalid', `${connection.name} is not connected to a swarm manager.`, {
-      hint: 'Connect to a manager, then move again.',
+      hint: 'Connect to a manager, then retry the move.',
     })
   const planning = withDeadline(host, REQUEST_TIMEOUT_MS, options.signal)
   const remoteConnections = await planning.client.connections.list()
@@ -85,7 +85,7 @@ export async function prepareMove(
             'connection.notConnected',
             `${remote.name} cannot reach the cluster: ${errorMessage(cause)}`,
             {
-              hint: `Correct the connection on ${remote.name}, then move again.`,
+              hint: `Correct the connection on ${remote.name}, then retry the move.`,
               cause,
             },
           )
@@ -93,7 +93,7 @@ export async function prepareMove(
       )
       if (tested.swarmId !== swarmId)
         throw new AppError('engine.conflict', `From ${remote.name}, this address points to another swarm.`, {
-          hint: 'Use a manager address that both machines share.',
+          hint: 'Use an address that reaches the same manager from both this computer and the always-on host.',
         })
     }
     const { endpoint, name, readOnly } = connection
@@ -179,7 +179,7 @@ export async function prepareMove(
   const summary = (): string => `${pluralize(moved, 'rule')} moved to ${host.name}`
   return {
     steps: [
-      // A node that the host cannot log in to does not keep the cluster from working there.
+      // This step succeeds even if the host cannot log in to some nodes, because the cluster is still usable.
       moveStep(
         `Connect ${host.name} to the cluster`,
         (signal) => connect(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal),
@@ -203,7 +203,7 @@ export async function prepareMove(
 
 /**
  * @param run returns the problems that do not prevent later steps
- * @param withProblems the state of the step if there are any
+ * @param withProblems the step's final state if `run` returns problems
  */
 export const moveStep = (
   title: string,

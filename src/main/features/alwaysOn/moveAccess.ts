@@ -30,7 +30,7 @@ printf '%s\\n' "$key" >>"$file"
 `
 const SYNC_TIMEOUT_MS = 15_000
 
-/** The location without this computer's SSH aliases and keys. */
+/** Converts a backup location for use on the host, by resolving SSH aliases and dropping local keys. */
 export async function toRemoteLocation(
   place: BackupLocation,
   secrets: EndpointSecrets,
@@ -68,7 +68,7 @@ export async function addDestination(
 export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
   kind === 'auto' || kind === 'agent' || kind === 'key'
 
-/** The same route, without this computer's SSH aliases and keys. */
+/** Converts an endpoint for use on the host, by resolving SSH aliases and dropping local keys. */
 export function toRemoteEndpoint(
   endpoint: SshEndpoint,
   route: readonly RouteHop[],
@@ -114,7 +114,7 @@ async function trustIfKnownLocally(
   return true
 }
 
-/** Retries `attempt` after each unknown SSH host key along the route that can be trusted. */
+/** If `attempt` fails on an unknown SSH host key that this computer trusts, trusts the key on the host and retries. */
 export async function withHostKeyTrust<T>(
   attempt: () => Promise<T>,
   remote: RemoteHost,

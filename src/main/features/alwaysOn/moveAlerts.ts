@@ -1,5 +1,5 @@
-// Copies webhooks to the always-on host, with the alert rules that they and the moving rules depend on. They also stay here,
-// because this computer still reports on its clusters and on the host.
+// Copies webhooks to the always-on host, along with the alert rules that the webhooks and moved automation
+// rules need. The local copies remain, because this computer still monitors its clusters and the host.
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
@@ -23,10 +23,10 @@ export interface AlertPlan {
     AlwaysOnMove,
     'channels' | 'localChannels' | 'alertRules' | 'keptAlertRules' | 'notifies' | 'heartbeat'
   >
-  /** As they will be saved on the host. */
+  /** The alert rules to save on the host. */
   readonly rules: readonly AlertRule[]
   readonly webhooks: ReadonlyArray<{ channel: AlertChannel; url: string; ruleIds: string[] }>
-  /** Ids of enabled alert rules that trigger a moving rule. */
+  /** Ids of the enabled alert rules that trigger one of the automation rules being moved. */
   readonly triggerIds: readonly string[]
 }
 
@@ -79,7 +79,7 @@ export async function planAlerts(
     return []
   })
   const missing = portable.filter(({ remoteId }) => remoteId === undefined)
-  // Two channels with one URL become one.
+  // Merge channels that have the same URL.
   const webhooks = [...new Map(missing.map((each) => [each.url, each])).values()].map(({ channel, url }) => ({
     channel,
     url,

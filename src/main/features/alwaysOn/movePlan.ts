@@ -1,4 +1,4 @@
-// Decides what moves to the always-on host and what stays. Changes nothing.
+// Plans which rules, stacks and credentials move to the always-on host, without changing anything.
 import { addressOf } from '../../core/endpoints/endpoint.ts'
 import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
@@ -54,7 +54,8 @@ export async function planMove(
 ): Promise<MovePlan> {
   const { localClient, store, linkDeps } = deps
   const { id, name, endpoint, address } = connection
-  // Addresses repeat between machines. While a swarm id is unknown, an equal address is only a candidate, which the move tests.
+  // Match by swarm id, because addresses are not unique. If an id is unknown, fall back to the address. The
+  // move verifies that match later.
   const known =
     remoteConnections.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
     remoteConnections.find(
@@ -77,11 +78,11 @@ export async function planMove(
     when.kind === 'self' && when.what === 'host' ? alertId : [],
   )
   const getStayReason = (rule: AutomationState): string | null => {
-    // Tokens do not move, so the host would run it again.
+    // Tokens are not copied, so the host would not know that the owner's token is invalid and would run the rule.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
-      return 'Its owner’s token is no longer valid. Edit the rule to become its owner, and move again.'
+      return 'The rule owner’s token is no longer valid. Edit the rule to become its owner, then retry the move.'
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))
-      return 'Only this computer can notice that the host is unreachable.'
+      return 'This rule runs when the host is unreachable, so it cannot run on the host itself.'
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)
       return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`

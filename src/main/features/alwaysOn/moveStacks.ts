@@ -22,7 +22,7 @@ export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<Action
 
 export interface PlannedStacks {
   readonly swarmId: string
-  /** The newest revision of each stack here. */
+  /** The newest local revision of each stack. */
   readonly newest: ReadonlyMap<string, StoredRevision>
   /** The repository that each stack follows. After a rollback, it can differ from that of the newest revision. */
   readonly repositories: ReadonlyMap<string, string>
@@ -132,10 +132,10 @@ export async function moveStacks(
   return failed
 }
 
-/** Leaves room for the rest of the call. */
+/** Reserves 4 KB of each frame for the other fields of the RPC call. */
 const MAX_BATCH_BYTES = MAX_CLIENT_FRAME_LENGTH - 4096
 
-/** An oversized frame would close the connection. */
+/** Splits revisions into batches, because an oversized frame would close the connection. */
 function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevision[][] {
   const frames: TransferredRevision[][] = []
   let remainingBytes = 0
@@ -155,7 +155,7 @@ function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevisi
   return frames
 }
 
-/** Has the host read a stack's repository. Returns the error with a remedy, or null on success. */
+/** Tests whether the host can read a stack's repository. Returns the error and a suggested fix, or null on success. */
 export async function checkRepositoryAccess(
   stack: string,
   { repositories }: PlannedStacks,

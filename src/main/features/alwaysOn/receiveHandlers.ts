@@ -1,4 +1,5 @@
-// The host's side of a move: stores the rules, revisions and credentials that it receives. The audit log gets names, never values.
+// Runs on the always-on host during a move, and stores the received rules, revisions and credentials. Secret
+// values are never written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { pluralize } from '../../core/actions/consequence.ts'

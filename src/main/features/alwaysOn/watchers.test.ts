@@ -25,7 +25,7 @@ const message = z.object({
   alerts: z.array(z.object({ ruleName: z.string(), text: z.string() })),
 })
 
-/** It has no cluster, because these alerts must not depend on one. */
+/** Opens an instance without clusters, because outage alerts must work without any. */
 async function openWithChannel(deps: Partial<AppDeps> = {}): Promise<Instance> {
   fakePolling()
   const instance = await openInstance({ worksInBackground: true, ...deps })

@@ -1,4 +1,5 @@
-// Detects Swarmdeck outages: a current one on the always-on host, or a local one before this process started.
+// Detects Swarmdeck outages: whether the always-on host is down now, and whether this instance was down
+// before it started.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -9,7 +10,7 @@ import { storedDocument } from '../../core/store/database.ts'
 import { readStatus, type HostConnection } from './hostConnection.ts'
 
 const CHECK_INTERVAL_MS = 30_000
-/** Servers lock an account after a few refused logins. */
+/** Wait longer after a rejected login, because servers may lock the account after a few failures. */
 const REFUSED_LOGIN_DELAY_MS = 15 * 60_000
 const LOGIN_ERRORS: readonly string[] = ['ssh.authFailed', 'host.rootNeeded']
 
@@ -40,7 +41,7 @@ export class HostWatch {
     this.#checkedAt = -Infinity
   }
 
-  /** Earlier results are stale after a sleep, except for a rejected login. */
+  /** Discards the stale result after the computer wakes. A rejected login is remembered to avoid an early retry. */
   wake(): void {
     if (!this.#isLoginRefused()) this.reset()
   }
@@ -83,19 +84,19 @@ export class HostWatch {
 }
 
 const RECORD_INTERVAL_MS = 15_000
-/** A restart or an update is not worth an alert. */
+/** Shorter downtime, such as a restart or an upgrade, does not raise an alert. */
 const MIN_DOWNTIME_MS = 2 * 60_000
-/** Long enough for a channel that fails at first to be tried again. */
+/** How long the downtime alert stays active, which leaves time to retry failed deliveries. */
 const REPORT_FOR_MS = 10 * 60_000
 
 const uptime = z.object({
   at: z.number(),
-  /** False after a stop that was intended. */
+  /** False if Swarmdeck was stopped on purpose. */
   shouldRun: z.boolean(),
   lastOutage: z.object({ from: z.number(), to: z.number() }).nullable(),
 })
 
-/** Call it only in the process that runs the rules. */
+/** Records uptime to detect downtime at the next start. Use only in the process that runs the rules. */
 export class DowntimeWatch {
   readonly #document
   readonly #isServer: boolean
@@ -138,7 +139,7 @@ export class DowntimeWatch {
       severity: 'degraded',
       text: `Swarmdeck on ${machine} was down for ${duration}`,
       because: 'No rules ran and no alerts were sent during that time.',
-      remedy: 'It is running again. Automation lists late and missed runs.',
+      remedy: 'Swarmdeck is running again. See the Automation page for late and missed runs.',
     }
   }
 }

@@ -112,7 +112,7 @@ export class Automation {
     return run
   }
 
-  /** Returns a run that was just started when it has finished, or unchanged after `waitMs`. */
+  /** Waits for a run to finish and returns its result. Returns the run unchanged if `waitMs` elapses first. */
   async waitFor(run: AutomationRun, waitMs: number, signal: AbortSignal): Promise<AutomationRun> {
     const result = this.#runner.result(run.ruleId)
     if (waitMs === 0 || result === undefined) return run
@@ -174,7 +174,7 @@ export class Automation {
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
-      // The alert lasts while the rule retries, and after a missed run.
+      // Use the last completed run, so that the alert keeps firing during a retry and after a missed run.
       const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule
@@ -235,7 +235,7 @@ export class Automation {
     return stall ?? blocker ?? this.#runner.skipping(rule)
   }
 
-  /** An exception affects only its own rule, which shows it until a check succeeds. */
+  /** Records an exception as the rule's problem until a check succeeds. Other rules are unaffected. */
   #reportError(rule: AutomationRule, error: unknown): void {
     if (rule.problem?.code !== 'internal')
       this.#deps.log('error', 'A rule could not be checked', { ruleId: rule.id, error: String(error) })

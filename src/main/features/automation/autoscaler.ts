@@ -33,7 +33,7 @@ export class Autoscaler {
     const desired = Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(replicas * ratio)
     const scaleUpLimit = Math.max(2 * replicas, replicas + 4)
     const needed = Math.min(max, Math.max(min, Math.min(desired, scaleUpLimit)))
-    // At the start and after a gap, the five minutes start again from the current count.
+    // On the first sample and after a gap, restart the scale-down window from the current replica count.
     const last = this.#recommendations.at(-1)
     if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs)
       this.#recommendations = [{ at, replicas }]
@@ -54,7 +54,7 @@ export function simulateScaling(
   history: ReadonlyArray<{ readonly at: number; readonly percent: number | null }>,
   replicas: number,
 ): number[] {
-  // The history of a week has fewer samples than live measurements.
+  // Allow a larger gap, because historical samples are further apart than live measurements.
   const stepMs = (history[1]?.at ?? 0) - (history[0]?.at ?? 0)
   const scaler = new Autoscaler(Math.max(MAX_GAP_MS, 1.5 * stepMs))
   let current = replicas

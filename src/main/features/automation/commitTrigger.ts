@@ -69,12 +69,12 @@ function isRetryDue(
   { again, beganAt, endedAt }: AutomationRun,
   { rolledBackAt }: StackBranchStatus,
 ): boolean {
-  // A retry would undo the rollback although the branch has not changed.
+  // Do not retry after a manual rollback, because that would redeploy the same commit.
   if (rolledBackAt !== null && rolledBackAt > beganAt) return false
   return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
 }
 
-/** Why a failed run no longer needs its alert, now that no commit is waiting. Null if it still does. */
+/** Describes how a failed deploy was resolved, given that no commit is pending. Null if it is unresolved. */
 function describeRecovery(
   last: AutomationRun | null,
   { head, deployedAt, rolledBackAt }: StackBranchStatus,

@@ -22,7 +22,7 @@ const isCronjobEnabled = ({ labels }: Pick<Service, 'labels'>): boolean =>
 const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): string =>
   `swarm-cronjob still runs as ${formatList(schedulers.map(({ name }) => name))}, so a job with a rule runs twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
 
-/** @param timeZone the user's; applies if neither the label nor a running swarm-cronjob sets a time zone */
+/** @param timeZone the user's time zone, used if neither the label nor a running swarm-cronjob sets one */
 export async function proposeCronjobRules(
   engine: Engine,
   { services }: Pick<ClusterState, 'services'>,
@@ -73,7 +73,7 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
       // swarm-cronjob does not make up for missed runs.
       when: { kind: 'schedule', ...schedule, catchUp: false },
       actions: [{ kind: 'service.restart', service: name }],
-      // Without skip-running, swarm-cronjob stops the running task. A rule never does, so it waits instead.
+      // Without skip-running, swarm-cronjob stops the running task. Rules never stop a task, so they wait instead.
       overlap: isTrueLabel(labels['swarm.cronjob.skip-running']) ? 'skip' : 'wait',
     }
     return { service: name, label, rule, problem: null }

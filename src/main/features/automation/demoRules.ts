@@ -44,11 +44,11 @@ const SAMPLES: readonly Sample[] = [
     schedule: 'daily at 01:00',
     action: { kind: 'service.restart', service: 'jobs_nightly-backup' },
   },
-  // Off, because it would remove the unused images that the demo shows.
+  // This rule is disabled, because it would remove the unused images that the demo shows.
   { name: 'Free space on full nodes', action: { kind: 'image.prune', nodes: ['*'] }, on: false },
 ]
 
-/** Fixed, so that samples left by a crash are replaced and not duplicated. */
+/** Sample ids are constant, so that samples left behind by a crash are replaced instead of duplicated. */
 const idOf = (sample: Sample): string => `00000000-0000-4000-8000-00000000000${SAMPLES.indexOf(sample)}`
 
 const RUN_TIMEOUT_MS = 60_000
@@ -95,7 +95,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
 
   const start = (connectionId: string) => {
     const connection = clusters.all().find(({ id }) => id === connectionId)
-    // The samples name services of the standard demo.
+    // The samples refer to services that exist only in the standard demo.
     const hasSamples =
       connection?.endpoint.kind === 'demo' && connection.endpoint.services === 12 && !connection.readOnly
     if (!hasSamples || deps.worksInBackground !== true || isClosed) return undefined
@@ -128,7 +128,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   }
   return {
     handlers: withSamples,
-    /** The demo ends with the process, so its work is no reason to ask before quitting. */
+    /** Identifies work on the demo swarm, which needs no confirmation before quitting. */
     isDemoWork: ({ clusterName }: RunningWork): boolean =>
       deps.worksInBackground === true &&
       !isClosed &&

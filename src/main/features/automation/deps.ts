@@ -1,4 +1,4 @@
-// What the rules, their triggers and the runner need from the rest of Swarmdeck.
+// Dependencies of the automation rules, their triggers and the runner.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { AlertCursor, AutomationRule, ByLoad, RuleProblem } from '../../../shared/model/automation.ts'
@@ -26,7 +26,7 @@ export interface AutomationDeps {
   readonly listAutoscaled: (connectionId: string) => readonly AutoscaledService[] | null
   /** Whether the action would restart a job that is still running, no matter who started it. */
   readonly isJobRunning: (connectionId: string, action: Action) => boolean
-  /** If the action runs a job and none of its tasks can start, the reason. */
+  /** Returns why none of a job's tasks can start. Null if they can, or if the action does not run a job. */
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isConnected: (connectionId: string) => boolean
   /** The alerts of one alert rule that were raised after `mark`, oldest first. */
@@ -50,7 +50,7 @@ export interface AutomationDeps {
   readonly log: Log
 }
 
-/** A problem before it is stored with the time that it started. */
+/** A rule problem without its start time, which is added when the problem is stored. */
 export type Problem = Omit<RuleProblem, 'since'>
 
 export interface RaisedAlert extends Readonly<AlertCursor> {

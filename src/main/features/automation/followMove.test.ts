@@ -3,7 +3,7 @@ import { action } from '../../../shared/actions/index.ts'
 import { actionsAfterMove } from './followMove.ts'
 import type { DataMove } from '../../core/actions/tools.ts'
 
-/** @param sources as in `data@node1` */
+/** @param sources volumes in the form `data@node1` */
 const backup = (...sources: string[]) =>
   action.parse({
     kind: 'backup.create',

@@ -26,7 +26,7 @@ interface AutomationHandlerDeps {
   readonly ruleStore: RuleStore
 }
 
-/** The audit log lists a rule's actions under the user `a rule`. These entries name the person behind the rule. */
+/** Records who changed a rule. The rule's own actions appear in the audit log under the user `a rule`. */
 export function recordRuleChange(
   { clusters, audit }: Pick<AutomationHandlerDeps, 'clusters' | 'audit'>,
   { user: who, via }: Caller,
@@ -93,7 +93,7 @@ export function automationHandlers(
         assertWritable(clusters.connection(rule.connectionId))
         await authorize(next, context)
         await rejectMissingServices(clusters, next, rule.actions, context.signal)
-        // Otherwise the change would apply to actions that were not authorized.
+        // Reject the change if the actions were edited during the checks, because the new actions were not authorized.
         if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw concurrentChangeError(rule)
       }
       rules.change(id, to, context.caller)
@@ -136,7 +136,7 @@ async function authorize(
 const concurrentChangeError = ({ name }: AutomationRule): AppError =>
   new AppError('engine.conflict', `“${name}” was changed at the same time.`, { hint: 'Try again.' })
 
-/** Checks the services that the rule did not use before. Accepts them if the cluster is unreachable. */
+/** Verifies that newly referenced services exist. Skips the check if the cluster is unreachable. */
 async function rejectMissingServices(
   clusters: AutomationHandlerDeps['clusters'],
   { connectionId, actions }: Pick<AutomationRule, 'connectionId' | 'actions'>,

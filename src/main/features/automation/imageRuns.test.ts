@@ -1,4 +1,4 @@
-// Image rules with their stored memory, against a fake engine that has one service and a registry.
+// Tests image rules and their stored state against a fake engine with one service and a registry.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -27,7 +27,7 @@ let engine: FakeEngine
 let ruleStore: RuleStore
 let service: { Spec: RawSpec; PreviousSpec: RawSpec | null; UpdateStatus: { State: string } | null }
 let tasks: Array<{ image: string; state: string }>
-/** By tag: a build, or the registry's error. */
+/** Maps each tag to a build number, or to the error that the registry returns. */
 let registry: Record<string, string | { status: number; message: string }>
 let duringLookup: () => void
 
@@ -101,7 +101,7 @@ const imageAction = (fields: Fields) =>
   action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0', ...fields })
 const storedActions = () => ruleStore.find('rule')?.rule.actions ?? []
 
-/** Saves or edits the rule. `isLegacy`: as an earlier release stored it, without memory. */
+/** Creates or edits the rule. With `isLegacy`, stores it without image state, as earlier releases did. */
 function saveRule(fields: Fields, { isLegacy = false, once = false } = {}): void {
   const given = [imageAction(fields)]
   const actions = isLegacy ? given : withImageMemory(given, storedActions(), current)
@@ -112,7 +112,7 @@ function saveRule(fields: Fields, { isLegacy = false, once = false } = {}): void
   )
 }
 
-/** @param ending null if Swarmdeck stops before the update ends */
+/** @param finalState null if Swarmdeck stops before the update finishes */
 async function runRule(finalState: OperationState | null = 'converged', more: Partial<ActionTools> = {}) {
   const tools = toolsWith({ caller, logins: async () => null, ...imageRuleTools(ruleStore, caller), ...more })
   const accepted = await runAction(action.parse(storedActions()[0]), { engine: engine.engine, tools, signal })

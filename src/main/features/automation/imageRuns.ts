@@ -1,5 +1,5 @@
-// What an image rule remembers between runs. The memory is part of the rule's actions (`lastImage` and `except`), so it
-// survives a restart and moves with the rule. services/imageRule.ts decides what it means.
+// Tracks the state of image update rules between runs. The state (`lastImage` and `except`) is stored in the
+// rule's actions, so it survives restarts and moves with the rule. services/imageRule.ts interprets it.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
@@ -9,7 +9,7 @@ import { MAX_RUNS_PER_RULE, type RuleStore } from './ruleStore.ts'
 
 type ImageAction = ActionOf<'service.image'>
 
-/** For each service of a rule. The oldest entries are dropped first. */
+/** The number of rejected images remembered per service in a rule. The oldest are dropped first. */
 export const MAX_REJECTED_IMAGES = 50
 
 const isImageAction = (action: Action): action is ImageAction => action.kind === 'service.image'
@@ -49,8 +49,8 @@ export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<A
 }
 
 /**
- * Prepares the actions of a new or edited rule. An action that names a new target starts from the service's current image.
- * Any other edit keeps the memory as it is, so that it cannot approve the revert of a release by accident.
+ * Adds image state to the actions of a new or edited rule. If the target image changed, `lastImage` is reset
+ * to the service's current image. Other edits keep it, so that they cannot make the rule revert a newer release.
  * @param currentImage returns undefined if the cluster is unreachable or has no such service
  */
 export function withImageMemory(

@@ -38,7 +38,7 @@ interface AutomationFeatureDeps {
 }
 
 const DAY_MS = 24 * 3_600_000
-/** For reading a job's output and cleaning up. Logs never end if the job's node is unreachable. */
+/** Timeout for reading a job's output and cleaning up. The log stream never ends if the node is unreachable. */
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(
@@ -106,7 +106,7 @@ export function createAutomationFeature(
           const actions = actionsAfterMove(rule.actions, move)
           if (actions === rule.actions) return []
           ruleStore.save({ ...rule, actions: [...actions] }, nextAt)
-          automationDeps.audit(caller, rule, `rule follows ${move.from} to ${move.to}`)
+          automationDeps.audit(caller, rule, `rule updated because ${move.from} moved to ${move.to}`)
           return [rule.name]
         }),
     }),
@@ -170,7 +170,7 @@ function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Fa
   const { id, name, on, actions, problem } = rule
   const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: ruleResources(rule) }
   if (isExpiring) {
-    // A separate alert, so that a notification is sent again when the rule is disabled.
+    // Use a separate alert key, so that another notification is sent when the rule is actually disabled.
     const text = `The rule “${name}” will be disabled`
     return { ...common, about: `rule ${id} owner`, what: 'automation', target: name, text }
   }
@@ -181,7 +181,7 @@ function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Fa
     if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
     // Earlier releases stored an unreachable repository without a code.
     if (problem?.code === 'repository' || problem?.code === 'unknown')
-      return { ...deploy, text: `New commits of ${stack} cannot be looked up` }
+      return { ...deploy, text: `Cannot check ${stack} for new commits` }
   }
   return {
     ...common,

@@ -1,4 +1,4 @@
-// Rules that run a Swarm job: its state, and cleaning up the containers of earlier runs.
+// Supports rules that run a Swarm job: reports the job's state and removes containers from earlier runs.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
@@ -60,7 +60,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       if (job === null || !isJob(job) || signal.aborted) return operation
       const at = new Date().toISOString()
       const cleanup = (await cleanUp(connectionId, job, signal)).map((text) => ({ at, text }))
-      // The job's output follows its result, and stays at the end of the log.
+      // Insert the cleanup messages before the job's output, so that the output stays at the end of the log.
       const outputStart = operation.log.findIndex(({ text }) => text === operation.detail) + 1
       return { ...operation, log: operation.log.toSpliced(outputStart, 0, ...cleanup) }
     },

@@ -5,11 +5,11 @@ import type { AutomationDeps, Problem } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
 import type { Runner } from './runner.ts'
 
-/** Metrics are briefly missing after every start, reconnect and scaling step. That is not reported. */
+/** How long metrics may be missing before it is reported. Short gaps are normal after starts and scaling. */
 const GRACE_PERIOD_MS = 3 * 60_000
 
 interface ScalingState {
-  /** The history of another service, metric or target does not apply. */
+  /** Combines the service, metric and target. The scaling history is reset when the key changes. */
   readonly key: string
   readonly scaler: Autoscaler
   measuredAt: number

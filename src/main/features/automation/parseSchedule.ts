@@ -1,14 +1,15 @@
-// The grammar of schedules. Text that could mean two things is refused, and `words` always parses to the same schedule.
+// Parses natural-language and cron schedules, and rejects ambiguous input. The normalized text (`words`)
+// always parses back to the same schedule.
 import { AppError } from '../../../shared/errors.ts'
 
 export interface ParsedSchedule {
   readonly cron: string
-  /** Without the `starting …` of an interval. */
+  /** The normalized text, without an interval's `starting …` suffix. */
   readonly words: string
   readonly interval?: {
     readonly unit: 'days' | 'minutes'
     readonly count: number
-    /** As in `2026-03-01`, if the text has one. */
+    /** The start date, such as `2026-03-01`, if the text includes one. */
     readonly startDate: string | undefined
   }
 }
@@ -44,7 +45,7 @@ export function parseSchedule(text: string): ParsedSchedule {
   return parsed
 }
 
-/** Five fields, or six with the seconds first. */
+/** Parses a cron expression with five fields, or six if the first is seconds. */
 function parseCron(typed: string): ParsedSchedule {
   const fields = typed.split(' ')
   if (fields.length > 6)
@@ -81,10 +82,10 @@ function minutesOf(duration = 'h'): number {
   )
 }
 
-/** `every 15 min`, `hourly at :30`, `every 1h30m`, `weekdays every 2 h from 9 to 5`. */
+/** Parses text such as `every 15 min`, `hourly at :30`, `every 1h30m` or `weekdays every 2 h from 9 to 5`. */
 function parseRepetition(text: string, startDate?: string, startTime?: string): ParsedSchedule | null {
   const found = REPETITION.exec(text)
-  // `every second day` is not about seconds.
+  // In `every second day`, "second" is an ordinal, not a unit.
   if (found === null || text.startsWith('every second ')) return null
   const minutes = minutesOf(found.groups?.['duration'])
   if (minutes < 1 || !Number.isInteger(minutes)) throw invalidSchedule('Use an interval of whole minutes.')
@@ -130,7 +131,7 @@ interface CronField {
   readonly words: string
 }
 
-/** The end is exclusive. */
+/** Parses a time window such as `9 to 5`. The end hour is exclusive. */
 function parseWindow(texts: readonly string[], stepHours: number, hasDays: boolean): CronField {
   const typed = texts.map((text) => parseTime(text.replace(/^24(?::00)?$/, '00:00')))
   const [from, to] = resolveHours(typed)
@@ -151,7 +152,7 @@ interface Days {
   readonly fields: string
   readonly words: string
   readonly everyDays?: number
-  /** Turns an hour from 1 to 12 into the hour that this part of the day implies. */
+  /** Converts an hour from 1 to 12 to 24-hour time, such as 7 to 19 for `every evening`. */
   readonly toHour?: (hour: number) => number
   readonly defaultTimes?: string
 }
@@ -160,9 +161,9 @@ const TRAILING_TIMES = new RegExp(`^(?<days>.*?)(?:^|,? )(?:at )?(?<times>${TIME
 /** A bare number at the start is more likely a count than an hour. */
 const LEADING_TIMES = new RegExp(String.raw`^(?:at |(?!\d+ (?![ap]m)))(?<times>${TIMES}),? (?<days>.+)$`)
 
-/** `daily at 3`, `Mon-Fri 9:00`, `at 6 and 18`, `3am on sundays`, `every 2 days`, `monthly on the 15th`. */
+/** Parses text such as `daily at 3`, `Mon-Fri 9:00`, `3am on sundays`, `every 2 days` or `monthly on the 15th`. */
 function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | null {
-  // The number could be a day or an hour.
+  // Reject text such as `monthly 5`, because the number could be a day or an hour.
   if (/^(?:monthly|every month),? \d+$/.test(text)) return null
   const splits: (Partial<Record<string, string>> | undefined)[] = [
     TRAILING_TIMES.exec(text)?.groups,
@@ -207,7 +208,7 @@ function parseDays(text: string): Days | null {
   return parseDayInterval(text) ?? parseDaysOfMonth(text)
 }
 
-/** `every 3 days`, `every other day`, `every 2 weeks on monday`, `every other friday`. */
+/** Parses text such as `every 3 days`, `every other day`, `every 2 weeks on monday` or `every other friday`. */
 function parseDayInterval(text: string): Days | null {
   const found = /^every (?:(\d+|other|second)(?:nd|rd|th)? (days?|weeks?)(?: on (\S+))?|other (\S+))$/.exec(
     text,
@@ -226,7 +227,7 @@ function parseDayInterval(text: string): Days | null {
   return { fields: `* * ${day}`, words: `every ${count} weeks on ${DAY_NAMES[day]}`, everyDays }
 }
 
-/** `monthly`, `monthly on the 1st and 15th`, `last day of the month`, `first monday of every month`. */
+/** Parses text such as `monthly on the 1st and 15th`, `last day of the month` or `first monday of every month`. */
 function parseDaysOfMonth(text: string): Days | null {
   const monthly = '(?:monthly|(?:every|each|once a) month)'
   const which = new RegExp(`^${monthly}$`).test(text)
@@ -252,7 +253,7 @@ function parseDaysOfMonth(text: string): Days | null {
   return { fields: `${sorted.join()} * *`, words: `${formatList(sorted.map(ordinal))} of the month` }
 }
 
-/** `weekdays`, `mon,wed,fri`, `monday to friday`, `weekly on tuesday`. Empty text means every day. */
+/** Parses text such as `weekdays`, `mon,wed,fri` or `monday to friday`. Empty text means every day. */
 function parseWeekdays(text: string): CronField | null {
   if (/^(?:|daily|(?:every ?|each |once a )day)$/.test(text)) return { field: '*', words: 'daily' }
   const list = text
@@ -284,12 +285,12 @@ interface Time {
   readonly minute: number
   /** True for `5`, `5:00` and `11`, which may mean the afternoon; false for `05:00`, `11:00` and `5 am`. */
   readonly isAmbiguous: boolean
-  /** Also true for `11:00`, which `every night` makes 23:00. */
+  /** Like `isAmbiguous`, but also true for `11:00`, because `every night at 11:00` means 23:00. */
   readonly mayBePm: boolean
   readonly isPm: boolean
 }
 
-/** `8`, `08:00`, `8.30`, `8 pm`, `noon`. */
+/** Parses text such as `8`, `08:00`, `8.30`, `8 pm` or `noon`. */
 function parseTime(text: string): Time {
   if (text === 'noon' || text === 'midnight') return parseTime(text === 'noon' ? '12 pm' : '12 am')
   const [, digits = '', minutes = '0', half] = /^(\d+)(?:[:.](\d+))? ?(am|pm)?$/.exec(text) ?? []
@@ -302,8 +303,8 @@ function parseTime(text: string): Time {
 }
 
 /**
- * Reads times in the order of the day: `9 to 5` ends at 17:00, and `1 to 5 pm` starts at 13:00. A time after an hour in
- * 24-hour notation stays as it is, so `22 to 11` ends at 11:00.
+ * Infers am or pm by assuming ascending order: `9 to 5` ends at 17:00, and `1 to 5 pm` starts at 13:00. An hour
+ * that follows a 24-hour time is not adjusted, so `22 to 11` ends at 11:00.
  */
 function resolveHours(times: readonly Time[]): Time[] {
   const resolved: Time[] = []

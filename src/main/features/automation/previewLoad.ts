@@ -3,7 +3,7 @@ import type { ByLoad, LoadPreview } from '../../../shared/model/automation.ts'
 import type { Charts } from '../metrics/index.ts'
 import { simulateScaling } from './autoscaler.ts'
 
-/** More points do not fit in the dialog. */
+/** The most data points that fit in the preview dialog's chart. */
 const MAX_POINTS = 300
 
 /**

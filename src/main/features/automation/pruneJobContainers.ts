@@ -5,7 +5,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import { removeContainer } from '../../core/containers/createContainer.ts'
 
-/** Kept on each node so that their logs remain available. */
+/** The number of stopped containers to keep on each node, so that their logs remain available. */
 const CONTAINERS_TO_KEEP = 5
 const containers = list(z.object({ Id: z.string(), Created: z.number() }))
 

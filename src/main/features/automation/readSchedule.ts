@@ -45,7 +45,7 @@ export function getNextTime({ interval, ...timing }: Timing, after: Date): Date 
   }
   const dayOf = (time: Date): number => Date.parse(localDate(time, timing.timeZone)) / DAY_MS
   const startDay = dayOf(new Date(startMs))
-  // The limit ends the search in a schedule whose days never meet its interval.
+  // Limit the search, because the cron expression may never match a day in the interval.
   for (let from = after, tries = 0; tries < 100; tries += 1) {
     const next = nextCronTime(timing, from)
     if (next === null) return null
@@ -107,7 +107,7 @@ function firstTimeFrom(timing: Timing, date: string): Date {
   return next
 }
 
-/** As in `2026-03-01`. */
+/** Formats the date in the given time zone, such as `2026-03-01`. */
 function localDate(time: Date, timeZone: string): string {
   const format = new Intl.DateTimeFormat('en-US', {
     timeZone,

@@ -9,8 +9,9 @@ import type { AutomationDeps } from './deps.ts'
 const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
 
 /**
- * Earlier releases stored only the creator's name. It is matched once, so that a later token with the same name does not
- * inherit the rule. A rule without a valid token keeps running, because an upgrade must not stop backups.
+ * Assigns a token to rules from earlier releases, which stored only the creator's name. Each rule is matched only
+ * once, so a later token with the same name does not inherit it. A rule without a matching token keeps running,
+ * because an upgrade must not stop backups.
  */
 export function assignLegacyOwners({
   ruleStore,
@@ -33,11 +34,11 @@ export function rulesByToken(ruleStore: RuleStore): Map<string, OwnedRule[]> {
   return owned
 }
 
-/** Tokens expire by default, so their rules warn early enough for somebody to take them over. */
+/** Returns a warning if the rule's token expires within a week, so that another user can take the rule over. */
 export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly TokenState[]): string | null {
   const token = tokens.find(({ id }) => id === tokenId)
   if (!on || !token?.expiresAt || Date.parse(token.expiresAt) - Date.now() > EXPIRY_WARNING_MS) return null
-  return `The token of ${token.name} expires on ${token.expiresAt.slice(0, 10)}. To take the rule over, switch it off and on with another token.`
+  return `The token of ${token.name} expires on ${token.expiresAt.slice(0, 10)}. To keep the rule running, sign in with another token, then disable and re-enable the rule.`
 }
 
 export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDeps, caller: Caller): void {
@@ -50,7 +51,7 @@ export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDep
     const reason = `the token of ${rule.changedBy ?? rule.by} ${token === undefined ? 'was revoked' : 'expired'}`
     const problem = {
       code: token === undefined ? 'tokenRevoked' : 'tokenExpired',
-      text: `Disabled because ${reason}. Enable the rule to take it over, or remove it.`,
+      text: `Disabled because ${reason}. Enable the rule to become its owner, or remove it.`,
       since: new Date().toISOString(),
     } as const
     ruleStore.save({ ...rule, on: false, problem }, null)

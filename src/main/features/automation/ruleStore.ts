@@ -47,7 +47,7 @@ export interface RuleStore {
   finishInterruptedRuns(outcome: RunOutcome): void
 }
 
-/** A run in progress and the last result are kept even if they are older. */
+/** Older runs are deleted, except for a run in progress and the latest completed run. */
 export const MAX_RUNS_PER_RULE = 100
 const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
 const labelRow = z.object({ connection_id: z.string() })
@@ -63,7 +63,7 @@ const runRow = z.object({
 
 const HAS_RESULT = "document ->> 'outcome' IN ('done', 'failed')"
 
-/** Runs stored by earlier releases have only `why`. These values are frozen, whatever newer runs say. */
+/** Derives `trigger` for runs from earlier releases, which stored only `why`. Do not change the compared strings. */
 function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun['trigger'] {
   if (commit !== undefined) return 'commit'
   if (why === 'schedule') return 'schedule'
@@ -73,7 +73,7 @@ function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun[
 
 export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) => boolean): RuleStore {
   const currentProcess = createInstanceId()
-  // The same few queries run for every rule every two seconds.
+  // Cache prepared statements, because the same queries run for every rule every two seconds.
   const statements = new Map<string, StatementSync>()
   const prepare = (sql: string): StatementSync => {
     const statement = statements.get(sql) ?? database.prepare(sql)
@@ -95,7 +95,7 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
     )
   const runs = (where: string, ...values: SQLInputValue[]) =>
     withStoreErrors('read the runs of rules', () =>
-      // Sorts and limits the ids alone, because the documents can hold long output.
+      // Sort and limit by id in a subquery, because the documents can contain large output.
       prepare(
         `SELECT * FROM automation_runs WHERE id IN (SELECT id FROM automation_runs WHERE ${where}) ORDER BY id DESC`,
       )

@@ -5,7 +5,7 @@ import type { RuleTransfer } from '../alwaysOn/index.ts'
 import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
 import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
-/** Older runs move without their output, so that a rule fits into one request. */
+/** Only this many recent runs are transferred with their output, so that a rule fits in one request. */
 const RUNS_WITH_OUTPUT = 5
 
 export function ruleTransfer(database: DatabaseSync): RuleTransfer {
@@ -20,7 +20,7 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
     export: (id) => {
       const found = ruleStore.find(id)
       if (found === null) return null
-      // Alert ids, tokens and problems belong to this computer.
+      // Omit alert ids, tokens and problems, because they are valid only on this computer.
       const { answered: _, ...rule } = found.rule
       const runs = ruleStore.runs(rule.connectionId, MAX_RUNS_PER_RULE, id)
       return {
@@ -36,7 +36,10 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
         writeDurably(database, () => {
           const existing = ruleStore.find(rule.id)
           if (existing !== null && existing.rule.connectionId !== rule.connectionId)
-            throw new AppError('engine.conflict', 'Another cluster on the host has a rule with its id.')
+            throw new AppError(
+              'engine.conflict',
+              'Another cluster on the host already has a rule with the same ID.',
+            )
           // A repeated request must not make a run due again, or list runs twice.
           const hasRuns = ruleStore.runs(rule.connectionId, 1, rule.id).length > 0
           const due = hasRuns && existing?.rule.on === true ? existing.nextAt : nextAt && new Date(nextAt)

@@ -100,7 +100,7 @@ export class Rules {
   }
 }
 
-/** Renaming or disabling a rule is always possible, even if the rule could no longer be created. */
+/** Whether a change needs validation. Renaming or disabling is always allowed, even for an invalid rule. */
 export const changesBehavior = ({ on, when, actions, overlap }: Partial<AutomationDraft>): boolean =>
   on === true || when !== undefined || actions !== undefined || overlap !== undefined
 
@@ -129,12 +129,12 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     throw invalidSchedule('This date never occurs.')
 }
 
-/** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */
+/** Also rejects actions that contain a secret, because rules are stored unencrypted. Shell commands are allowed. */
 function rejectUnlessRepeatable(action: Action): void {
   if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(maskForAudit(action), action)))
     return
   throw new AppError('input.invalid', `“${verbOf(action)}” cannot run automatically.`, {
-    hint: 'Rules scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',
+    hint: 'Rules can scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',
     field: 'actions',
   })
 }

@@ -1,4 +1,4 @@
-// The backstop for operations that never end.
+// Tests the timeout for operations that never finish.
 import { EventEmitter, on } from 'node:events'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'

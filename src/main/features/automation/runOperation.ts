@@ -1,4 +1,4 @@
-// Runs one action of a rule as an operation and waits for its result, but not for an operation that never ends.
+// Runs one action of a rule as an operation and waits for its result. Stops the operation if it stalls.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'

@@ -1,4 +1,4 @@
-// Runs a rule's actions and records the run. The triggers decide when.
+// Runs a rule's actions and records the result. The triggers decide when a rule runs.
 import { getActionLabels } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
@@ -119,13 +119,13 @@ export class Runner {
     return null
   }
 
-  /** Without this problem, a job that never finishes would make the rule skip every run unnoticed. */
+  /** Returns a problem while runs are being skipped, so that a job that never finishes does not go unnoticed. */
   skipping(rule: AutomationRule): Problem | null {
     if (!this.isBusy(rule) || this.#deps.ruleStore.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
     return { code: 'previousRun', text: `Runs are skipped until ${this.#describeBusy(rule)} finishes` }
   }
 
-  /** A job whose node is down waits for that node, and so does its run. */
+  /** Returns a problem if the run is waiting for a job that cannot start, for example because its node is down. */
   stall({ id, connectionId, actions }: AutomationRule): Problem | null {
     const { ruleStore: store, isConnected, getStallReason } = this.#deps
     if (!isConnected(connectionId)) return null
@@ -219,7 +219,7 @@ export class Runner {
     const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
     const [first] = failures
     if (first === undefined) {
-      // The last action's result alone would hide what the others changed.
+      // Report a count for multiple actions, because showing only the last result would be misleading.
       const detail =
         operations.length > 1 ? `${operations.length} actions succeeded` : (operations[0]?.detail ?? '')
       return { outcome: 'done', detail, ...output }
@@ -235,10 +235,10 @@ export class Runner {
       failures.length > 1 ? `; ${pluralize(failures.length, 'action')} of ${actions.length} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
-    // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time. A conflict after the
-    // deploy started is a failure: its revision already holds the commit, so nothing would retry it.
+    // A conflict before the deploy starts means that another instance or user changed the stack first, so the run
+    // is skipped. A later conflict is a failure, because the commit is already recorded and will not be retried.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
-    // A deploy that Docker accepted and that then failed would fail again.
+    // Retry only errors that occurred before Docker accepted the deploy. Later failures would repeat.
     const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)
     return {
       outcome: lostRace ? 'skipped' : 'failed',

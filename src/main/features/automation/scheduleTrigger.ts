@@ -22,7 +22,7 @@ export function checkSchedule(
   now: Date,
 ): Problem | null {
   const upcoming = getNextTime(schedule, now)
-  // The usual case, which needs no query.
+  // Fast path: the next run time is unchanged, so no database query is needed.
   if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
   const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
   // If the clock was ahead and has been corrected, the stored time is too far in the future.
@@ -42,14 +42,14 @@ export function checkSchedule(
   }
   const reason = isLate ? LATE : ON_TIME
   const blocker = runner.blocker(rule)
-  // The user asked to catch up on missed runs, so this run stays due. The problem raises an alert.
+  // With catch-up enabled, wait for the cluster indefinitely. The returned problem raises an alert.
   if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
   if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
   runner.start(rule, reason, next)
   return null
 }
 
-/** Keeps a clock that is set back slightly from making the same run due again. */
+/** Prevents a duplicate run when the system clock is set back slightly. */
 function notBeforeLastRun(ruleStore: RuleStore, rule: AutomationRule, now: Date): Date {
   const lastStart = new Date(ruleStore.latestRun(rule.id)?.beganAt ?? 0)
   return lastStart > now && lastStart.getTime() - now.getTime() < MAX_CLOCK_SKEW_MS ? lastStart : now

@@ -10,16 +10,16 @@ type Entry = Pick<AuditEntry, 'at' | 'what' | 'target' | 'text' | 'outcome'>
 
 export interface MarkersInput {
   readonly kind: MetricsSubject['kind']
-  /** The subject's name in the audit log and in events. For a service, followed by its stack's name. */
+  /** The name of the node, service or stack. For a service, the second element is its stack's name. */
   readonly names: readonly string[]
   /** Newest first. */
   readonly audit: readonly Entry[]
   readonly events: readonly SwarmEvent[]
-  /** Milliseconds. */
+  /** The start of the chart's range, in epoch milliseconds. */
   readonly since: number
 }
 
-/** One change emits several events, and a stack's services are updated in sequence. */
+/** Events this close together share one marker, because a single change or stack deploy emits several events. */
 const MERGE_WINDOW_MS = 20_000
 
 /** Oldest first. */
@@ -38,7 +38,7 @@ export function buildMarkers({ kind, names, audit, events, since }: MarkersInput
   return marks.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at)
 }
 
-/** A stack deploy also marks its services. Refused actions changed nothing. */
+/** Whether an audit entry gets a marker. Stack deploys also appear on service charts. Rejected actions are ignored. */
 function isMark(
   { what, target, outcome }: Entry,
   kind: MetricsSubject['kind'],

@@ -38,7 +38,7 @@ let closed: string[] = []
 let lost = new Set<string>()
 let collector: ClusterCollector
 
-/** Its containers use half a core each, and no memory. */
+/** A fake reader whose containers each use half a core and no memory. */
 const readerOf = (nodeId: string): Reader => ({
   read: async (containers): Promise<Reading> => {
     if (lost.has(nodeId)) throw new AppError('link.lost', 'The connection was lost.')
@@ -107,7 +107,7 @@ describe('a cluster', () => {
     const seen = await watchFor(21_500)
     expect(seen.at(-1)?.services).toMatchObject([{ serviceId: 'web', measured: 2, running: 2 }])
     expect(seen.at(-1)?.services[0]?.cpuPercent).toBeCloseTo(100)
-    // Immediately, a second later for the first rates, then every 5 s.
+    // Each node is read immediately, again after one second to compute rates, and then every 5 s.
     expect(reads).toHaveLength(2 * 6)
     await vi.advanceTimersByTimeAsync(20_000)
     expect(closed).toEqual([])

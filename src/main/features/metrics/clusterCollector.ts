@@ -30,9 +30,9 @@ export interface CollectorDeps {
 }
 
 const WATCHED_INTERVAL_MS = 5_000
-/** Without watchers, metrics are collected only for the history. */
+/** The poll interval when no client is watching, and metrics are collected only for the history. */
 const BACKGROUND_INTERVAL_MS = 60_000
-/** Rates need two readings, so the second follows quickly. */
+/** The second reading is taken soon after the first, because computing rates needs two readings. */
 const SECOND_READ_DELAY_MS = 1_000
 /** Fractions of the interval: how long a round waits for slow nodes, and how long late results are batched. */
 const ROUND_WAIT_RATIO = 0.3
@@ -137,7 +137,7 @@ export class ClusterCollector {
         await this.#round(state, signal)
         rounds += 1
       }
-      // Nodes that were late for the first round have no rates before the second.
+      // Start the second round sooner if slow nodes missed the first and have no rates yet.
       const lacksRates =
         rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
       const watched = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
@@ -181,7 +181,7 @@ export class ClusterCollector {
         if (!isOnTime) await this.#schedulePublish(state, signal)
       }),
     )
-    // Do not delay the first metrics just because the cluster is large.
+    // Use the short interval for the first round, so that large clusters also show metrics quickly.
     const intervalMs = this.#latest === null ? WATCHED_INTERVAL_MS : getIntervalMs(state)
     const done = new AbortController()
     const until = AbortSignal.any([signal, done.signal])

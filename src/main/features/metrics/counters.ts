@@ -27,7 +27,7 @@ export interface HostCounters {
 export interface TaskCounters {
   readonly taskId: string
   readonly serviceId: string
-  /** Like `Reading.clock`. Differs from it if the containers are read sequentially. */
+  /** When this container was read, in seconds. Differs from `Reading.clock` if containers are read sequentially. */
   readonly clock: number
   readonly cpuSeconds: number | null
   /** Throttled CPU periods out of all periods in which the container ran. */
@@ -47,7 +47,7 @@ export interface Reading {
   /** Seconds on a monotonic clock, for computing rates. */
   readonly clock: number
   readonly machine: HostCounters
-  /** Iterated once. Generate it lazily: promise results are garbage-collected late, which hurts in large swarms. */
+  /** Can be iterated only once. Use a generator, because an array would hold memory for too long in large swarms. */
   readonly tasks: Iterable<TaskCounters>
   /** Why some counters are missing. */
   readonly partialError: AppError | null

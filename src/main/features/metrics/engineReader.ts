@@ -9,7 +9,7 @@ import type { TaskContainer, Reader } from './reader.ts'
 
 /** Stats are slow: some Docker versions take a second per container. */
 const MAX_PARALLEL_REQUESTS = 5
-/** Stats are expensive for Docker, so wait this many times the duration of the last reading. */
+/** Stats requests are expensive for Docker, so the pause after a reading is its duration times this factor. */
 const COOLDOWN_FACTOR = 4
 
 const count = z.number().nullish()
@@ -86,7 +86,7 @@ const emptyHostCounters: HostCounters = {
   uptimeSeconds: null,
 }
 
-/** GET /containers/ID/stats for each container. Skips those that have exited. @param memoryTotal of the host */
+/** Reads the stats of each container, skipping exited containers. `memoryTotal` is the host's memory in bytes. */
 export async function readContainerStats(
   engine: Engine,
   containers: readonly TaskContainer[],

@@ -18,10 +18,10 @@ interface HostCheck {
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
-/** A lost node is checked more often, because its host may come back at any time. */
+/** Nodes that are down are checked more often, because they may recover at any time. */
 const LOST_NODE_INTERVAL_MS = 60_000
 const CHECK_TIMEOUT_MS = 30_000
-/** Each check runs several commands on the host. */
+/** Limits concurrency, because each check runs several commands on the host. */
 const MAX_PARALLEL_CHECKS = 4
 /** Smaller offsets cannot be distinguished from network latency. */
 const MAX_CLOCK_SKEW_MS = 5_000

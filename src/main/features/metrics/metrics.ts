@@ -42,13 +42,13 @@ export interface MetricsDeps {
   readonly setPressures: (connectionId: string, pressures: readonly ResourcePressure[]) => void
 }
 
-/** Prometheus times out after 10 s. */
+/** Must stay below the default Prometheus scrape timeout of 10 s. */
 const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
 const MAX_AGE_ROUNDS = 2
 /** A sample covers the time since the previous one, up to this limit. A slower poll interval raises the limit. */
 const MAX_SAMPLE_SPAN_MS = 90_000
-/** For a sample without a recent predecessor. */
+/** The time span assigned to the first sample, or to the first sample after a gap. */
 const FIRST_SAMPLE_SPAN_MS = 5_000
 /** The maximum page size of the audit log and the event list. */
 const MAX_ENTRIES = 1000
@@ -57,7 +57,7 @@ export class Metrics {
   readonly #deps: MetricsDeps
   readonly #collectors = new Map<string, ClusterCollector>()
   readonly #demoLoads = new Map<string, Promise<void>>()
-  /** By connection id. Each adds an OOM kill to the cluster's health. */
+  /** Callbacks that add an OOM kill to a cluster's health findings, by connection id. */
   readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
   readonly #fullest = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
@@ -111,7 +111,7 @@ export class Metrics {
     return this.#fullest.get(connectionId) ?? null
   }
 
-  /** The kernel killed a task at its memory limit. @param at milliseconds */
+  /** Records that the kernel killed a task at its memory limit. @param at epoch milliseconds */
   recordOomKill(connectionId: string, serviceId: string, at: number): void {
     this.#getCollector(connectionId)
     this.#oomHandlers.get(connectionId)?.(serviceId, at)

@@ -5,7 +5,7 @@ import type { ReadingPair } from './nodeMetrics.ts'
 import type { TaskContainer, Reader } from './reader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 
-/** Doubles with each consecutive failure. */
+/** The initial retry delay, which doubles with each consecutive failure. */
 const BASE_BACKOFF_MS = 4_000
 const MAX_BACKOFF_MS = 60_000
 /** Rates over a shorter interval are too noisy. */
@@ -50,7 +50,7 @@ export class NodeCollector {
     return this.#span?.now.partialError ?? null
   }
 
-  /** Rates need two readings. */
+  /** True after two readings, which is the minimum for computing rates. */
   get hasRates(): boolean {
     return this.#span !== null && this.#span.before !== null
   }

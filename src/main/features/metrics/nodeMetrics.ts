@@ -44,7 +44,7 @@ export function perSecond(previous: number | null, current: number | null, secon
 
 export function percent(previous: TimeUsage | null | undefined, current: TimeUsage | null): number | null {
   if (!previous || current === null || current.of < previous.of || current.used < previous.used) return null
-  // Nothing ran, so nothing was used or throttled.
+  // No CPU periods elapsed between the readings, so the usage is zero.
   if (current.of === previous.of) return 0
   return rounded(Math.min(100, (100 * (current.used - previous.used)) / (current.of - previous.of)))
 }

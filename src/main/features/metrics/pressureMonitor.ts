@@ -4,7 +4,7 @@ import type { ResourcePressure } from '../../core/state/health/resourcePressure.
 import type { MetricsSnapshot } from './clusterCollector.ts'
 
 interface Rule {
-  /** In percent. */
+  /** The usage percentage at which the condition starts. */
   readonly raiseAt: number
   /** Lower than `raiseAt`, to prevent flapping. */
   readonly clearBelow: number
@@ -71,7 +71,7 @@ export class PressureMonitor {
     return [...found, ...this.#killsOf(killed, read, now)]
   }
 
-  /** For a kill of a task's main process, whose counter disappears with the container. @param at milliseconds */
+  /** Records an OOM kill of a task's main process, which polling misses because the container exits. `at` is epoch ms. */
   recordOomKill(serviceId: string, at: number): void {
     this.#killed.push({ serviceId, at, count: 1 })
   }
@@ -83,7 +83,7 @@ export class PressureMonitor {
       if (oomKills === null) continue
       kills.set(taskId, oomKills)
       const count = oomKills - (this.#kills.get(taskId) ?? 0)
-      // Kills in a node's first reading may have happened long ago.
+      // Ignore kills in a node's first reading, because they may have happened long ago.
       if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
     }
     this.#kills = kills

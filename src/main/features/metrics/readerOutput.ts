@@ -6,7 +6,7 @@ import type { TaskContainer } from './reader.ts'
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
 export class ReaderOutput {
-  /** In KiB. Null unless requested. */
+  /** Disk space in KiB. Null if this response does not include it. */
   disk: { readonly total: number; readonly free: number } | null = null
   /** Whether the script could locate the containers' cgroups. */
   findsContainers = true

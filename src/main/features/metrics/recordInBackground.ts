@@ -15,7 +15,7 @@ export interface BackgroundRecordingDeps {
   readonly log: Log
 }
 
-/** Also the delay before recording starts, so that it does not slow down startup. */
+/** How often the clusters to record are selected. The first selection also waits this long, to keep startup fast. */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
  * Each node needs an open connection, often through a shared jump host. Recently viewed clusters have

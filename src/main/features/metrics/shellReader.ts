@@ -59,7 +59,7 @@ class ShellReader implements Reader {
   readonly #host: Host
   /** The script's number for each container id. */
   readonly #numbers = new Map<string, number>()
-  /** `never` if the script has failed to locate them. */
+  /** `never` if the script could not locate the containers' cgroups, in which case Docker's stats API is used. */
   #hasLocatedCgroups: boolean | 'never' = false
   #next = 0
   #diskReadAt = -Infinity

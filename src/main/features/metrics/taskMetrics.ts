@@ -129,7 +129,7 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
         cpuPercent: total(column.cpuPercent),
         throttledPercent: total(column.throttledPercent, countOf(column.throttledPercent)),
         memoryUsed: total(column.memoryUsed),
-        // One task without a limit leaves the service without one.
+        // If any task has no memory limit, the service has no limit either.
         memoryLimit: countOf(column.memoryLimit) < tasks ? null : total(column.memoryLimit),
         diskRead: total(column.diskRead),
         diskWrite: total(column.diskWrite),

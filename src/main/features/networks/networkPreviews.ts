@@ -21,7 +21,7 @@ export function createNetworkPreview(
   const { name, encrypted, attachable, internal, ingress, subnets } = action
   const consequences: Consequence[] = [
     ...(ingress
-      ? [consequence('ok', 'It carries the traffic for ports that are published on every node.')]
+      ? [consequence('ok', 'This network carries the traffic for ports that are published on every node.')]
       : []),
     ...(subnets.length === 0
       ? [consequence('idle', 'The swarm picks a free subnet from its address pools.')]
@@ -43,7 +43,7 @@ export function createNetworkPreview(
       ? [
           consequence(
             'hold',
-            'It has no external access.',
+            'The network has no external access.',
             'Tasks can use it to reach each other, but nothing outside the network.',
           ),
         ]

@@ -1,4 +1,4 @@
-// Translates an action into the changes it makes to services with volumes, and has those assessed.
+// Predicts how an action changes services that have volumes, and assesses the risk of data loss.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
@@ -65,11 +65,11 @@ export async function assessAction(action: Action, context: AssessmentContext): 
   if (withData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestarted(action, context))
   const chosen = withData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // An unmounted volume still counts: if the service moves, mounting it again would not bring its data back.
+  // Also assess a volume that is being unmounted: if the service changes nodes, remounting will not restore its data.
   return assessChanges(await readUnchanged(chosen, true, context), context)
 }
 
-/** @returns names or ids */
+/** Returns the names or ids of the services that the action restarts. */
 async function findRestarted(
   action: RestartingAction,
   context: AssessmentContext,
@@ -101,7 +101,7 @@ const isNodeAction = (action: Action): action is NodeAction =>
 
 async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
-  // A rule submits its image change through `guardData`, once it knows that something changes.
+  // Image rules call `guardData` themselves, after they have determined that the image changes.
   if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
   const known =
     state?.services.get(action.service) ??
@@ -155,7 +155,7 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const before = await readNodes(context)
   const node = await getNode(engine, action.node, signal)
   const changed = await changeNode(action, node, context)
-  // Nodes that are emptied at the same time take no tasks. Their own actions report their own services.
+  // Treat other nodes in the same drain as paused. Their services are assessed by their own actions.
   const together = new Set('together' in action ? action.together : [])
   const others = new Map(
     [...before].map(([id, each]) => {
@@ -166,7 +166,7 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const here = new Set(tasks.map(({ serviceId }) => serviceId))
-  // Removing a node deletes its tasks. Assessing the services that wait for it records where their data was.
+  // Include services that are waiting for this node, to record their data location before its tasks are deleted.
   const mayWaitForIt = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = withData.filter(

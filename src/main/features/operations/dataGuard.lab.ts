@@ -71,7 +71,7 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
       image,
     )
 
-  /** Runs on node2 with a row in its volume and no constraint. Swarm would put its next task on another node. */
+  /** Creates a service on node2 with data in its volume and no constraint, so Swarm could reschedule it elsewhere. */
   async function createUnpinned(name: string): Promise<void> {
     services.push(name)
     create(name, '--mount', `type=volume,source=${name},target=/data`)
@@ -134,7 +134,7 @@ volumes: { ${volume}: {} }
     await converge({ kind: 'service.restart', service })
     expectWithData(service)
 
-    // A stale volume with the same name on another node must not attract the task.
+    // The task must not be scheduled on another node that has a stale volume with the same name.
     dockerOn(3, 'volume', 'create', service)
     await converge({ kind: 'service.scale', service, replicas: 0 })
     await converge({ kind: 'service.scale', service, replicas: 1 })

@@ -1,6 +1,7 @@
-// The one place that keeps actions from separating a service from its data. A change that can do so needs `acceptDataLoss`,
-// and a plain restart is pinned to its node. Deploys, and restores that move services, submit their changes through `guardData`.
-// The volume that a restore, migration or upgrade replaces on purpose is not checked here, and neither is a stop for a backup.
+// Prevents actions from moving a service away from the node that holds its data. Risky changes require
+// `acceptDataLoss`, and plain restarts are pinned to the current node. Deploys and restores submit their changes
+// through `guardData`. Two cases are not checked: stopping a service for a backup, and intentionally replacing a
+// volume in a restore, migration or upgrade.
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -28,7 +29,7 @@ interface DataGuardDeps {
   readonly actions: ActionRegistry
   readonly store: PinStore
   readonly journal: (connectionId: string) => PinJournal
-  /** The cluster state as far as it is loaded. */
+  /** The current cluster state, which may be only partially loaded. */
   readonly state: (connectionId: string) => ClusterState | null
 }
 
@@ -60,7 +61,7 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     return {
       ...body,
       consequences: [...body.consequences, ...stays],
-      // Undoing the change does not bring back what is written in the meantime.
+      // Remove the undo note, because an undo cannot recover data that was written in the meantime.
       ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
     }
   }
@@ -85,7 +86,7 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     try {
       for (const { change, location } of pinned)
         await pinService(engine, change.id, location.nodes, { nodes: initial.nodes, journal: pins }, signal)
-      // A deploy knows its changes only after it has made its plan.
+      // Provide `guardData`, because a deploy's changes are not known until it has computed its plan.
       accepted = await actions.run(action, {
         ...context,
         tools: {
@@ -111,7 +112,7 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     const risks = assessed.flatMap((each) => each.risks)
     return {
       ...accepted,
-      // Repeating the operation must ask again.
+      // Clear `acceptDataLoss`, so that repeating the operation requires a new confirmation.
       action:
         'acceptDataLoss' in accepted.action
           ? { ...accepted.action, acceptDataLoss: undefined }
@@ -137,7 +138,7 @@ const needsPin = ({ change, location, volumes, risks }: Assessment): boolean =>
   location.nodes.length > 0 &&
   risks.length === 0
 
-/** After a refused action. If the action may have been applied after all, the pin stays until the service runs. */
+/** Removes the pin if the action was rejected. If the outcome is unknown, keeps the pin until the service is running. */
 async function undoPin(
   id: string,
   pins: PinJournal,

@@ -66,7 +66,7 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
 
     // Create the volume in case Swarmdeck was killed before it could.
     await docker('volume', 'create', 'data-2')
-    // The partial copy blocks the name. It can be removed even though its container was also left behind.
+    // The partial copy still uses the volume name. Removing it must work despite the leftover copy container.
     const retry = { ...action, stopFirst: true }
     await expect(swarmdeck.preview(connection, retry)).rejects.toMatchObject({ field: 'name' })
     const removePartial: ActionInput = {

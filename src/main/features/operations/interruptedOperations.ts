@@ -34,7 +34,7 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   }
   if (action.kind === 'app.deploy') return getDeployEffect(action, undo, state)
   if (action.kind === 'alwaysOn.move')
-    return { detail: 'Rules stay on this computer unless the host confirms them', undo }
+    return { detail: 'Rules stay on this computer unless the host confirms that it received them', undo }
   if (action.kind === 'service.exec')
     return { detail: 'The command may still be running in its container', undo }
   if (!emptiesNode(operation)) {
@@ -44,7 +44,7 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   const node = state.nodes.get(target.id ?? '')
   if (node === undefined) return 'nothing'
   const before = undo?.kind === 'node.availability' ? undo.availability : 'active'
-  // A removal demotes the node first, so what looks like a normal worker may be a lost manager.
+  // Removing a manager demotes it first, so an interrupted removal can leave it as a worker.
   const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
   if (!isDemoted && node.availability === before && node.state === 'ready') return 'nothing'
   // Omit `from`, so that the undo works whether the node was left paused or drained.
@@ -70,7 +70,7 @@ function getDeployEffect(
   const versions = readAppRecord(service.labels)?.versions ?? []
   const now = versions.find(({ image }) => image === service.image)?.commit ?? 'another version'
   return commit.startsWith(now)
-    ? { detail: `${app} was still updated to commit ${now}`, undo }
+    ? { detail: `${app} was updated to commit ${now} despite the interruption`, undo }
     : { detail: `${app} is still running ${now}`, undo: null }
 }
 
@@ -124,7 +124,7 @@ export interface InterruptedDeps {
  */
 export function reportInterrupted({ unfinished, clusters, operations }: InterruptedDeps): () => void {
   const open = new Map(unfinished.map((each) => [each.operation.id, each]))
-  /** The undo action on offer, by operation id. */
+  /** The undo action shown to the user, by operation id. */
   const listed = new Map<string, Operation['undo']>()
   if (open.size === 0) return () => {}
   /** A node that was promoted again may still be drained, which needs a second undo. */

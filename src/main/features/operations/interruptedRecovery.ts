@@ -13,7 +13,7 @@ import {
 } from '../cluster/index.ts'
 
 export interface RecoveryLeftovers {
-  /** One clause. */
+  /** A short summary, without a final period. */
   readonly detail: string
   /** Instructions, one per line. Commands get their own lines. */
   readonly log: readonly string[]

@@ -10,7 +10,7 @@ export interface UnfinishedOperation {
   readonly operation: Operation
   /** The user who started it. */
   readonly who: string
-  /** Sentences about changes that the next start does not revert. */
+  /** Describes each change that will not be reverted automatically at the next start. */
   readonly leftovers?: readonly string[]
 }
 
@@ -18,14 +18,14 @@ export interface UnfinishedOperation {
 export interface OperationJournal {
   /** Saves the operation without its log, which may contain command output. */
   note(operation: Operation, who: string, leftovers?: readonly string[]): void
-  /** Keeps an entry that still has recovery state. */
+  /** Deletes the entry, unless it still has recovery state. */
   forget(id: string): void
   /**
-   * Stores what is needed to finish an operation that must not stay half-done. The entry then outlives the operation and the
-   * process, until this is called with null.
+   * Saves the state needed to resume an operation after an interruption. The entry is kept, even across restarts,
+   * until this method is called with null.
    */
   setRecovery(id: string, state: object | null): void
-  /** `isForeign`: another running process owns the entry. */
+  /** Lists the entries that have recovery state. `isForeign` is true if another running process owns the entry. */
   recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
   /** Entries whose process has exited, oldest first. */
   abandoned(): UnfinishedOperation[]

@@ -19,7 +19,7 @@ export class OperationList implements Listed {
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Set<(id: string) => void>()
 
-  /** @param onEnd called once, when it finishes @returns a signal that aborts when the operation is detached */
+  /** Calls `onEnd` once when the operation finishes. Returns a signal that aborts if the operation is detached. */
   add(operation: Operation, onEnd: (ended: Operation) => void): AbortSignal {
     const following = new AbortController()
     this.#entries.set(operation.id, { operation, following, onEnd })

@@ -155,7 +155,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     await expectConverged({ kind: 'service.create', draft })
     const ours = specOf('act-full')
     const [command = ''] = commandLine({ kind: 'service.create', draft: { ...draft, name: 'act-twin' } })
-    // Only the twin's spec is compared. It cannot run, because the first service holds its host port.
+    // Compare only the spec of the duplicate service. It cannot run, because the first service uses its host port.
     onNode(1, 'sh', '-c', command.replace('service create', 'service create --detach'))
     expect({ ...ours, Name: 'act-twin' }).toEqual(specOf('act-twin'))
     expect(JSON.stringify(ours)).toContain(network)

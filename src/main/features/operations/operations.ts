@@ -53,7 +53,7 @@ interface OperationsDeps {
 const ACCEPT_TIMEOUT_MS = 100_000
 /** The delay allowed between Docker applying a change and responding to the request. */
 const RESPONSE_GRACE_MS = 500
-/** At shutdown, a request that was already sent gets this long, so that its outcome is known. */
+/** How long shutdown waits for Docker to respond to a request that was already sent. */
 const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
 
 /** A multi-step operation whose steps or cleanup are still running. */
@@ -69,7 +69,7 @@ export class Operations {
   readonly #closing = new AbortController()
   readonly #stopAccepting = new AbortController()
   readonly #active = new Map<string, ActiveOperation>()
-  /** What shutdown could not revert. */
+  /** Descriptions of the changes that could not be reverted at shutdown. */
   readonly #leftovers: string[] = []
 
   constructor(deps: OperationsDeps) {
@@ -121,7 +121,7 @@ export class Operations {
     const scaled = new ScaledServices()
     let accepted: AcceptedAction
     try {
-      // A move changes the always-on host, not the cluster.
+      // A move is allowed on a read-only connection, because it changes only the always-on host.
       if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
       const connecting = AbortSignal.any([signal, work.signal])
@@ -198,7 +198,7 @@ export class Operations {
       )
   }
 
-  /** Stops following. A change that Docker accepted continues in the cluster. */
+  /** Stops tracking the operation. Changes that Docker has already accepted continue in the cluster. */
   detach(id: string): Operation {
     return this.#list.detach(id)
   }
@@ -223,7 +223,7 @@ export class Operations {
     this.#list.add(ended, () => {})
   }
 
-  /** All operations, then each as it changes. */
+  /** Streams the full list of operations, followed by each change. */
   watch(signal: AbortSignal): CoalescedSource<OperationChange> {
     return operationChanges(this.#list, signal)
   }
@@ -264,7 +264,7 @@ export class Operations {
     const detail = describeOutcome(operation, reverted === null ? leftovers : [reverted, ...leftovers])
     audit.settle(active.auditId, state === 'running' ? 'stopped' : state, detail)
     if (leftovers.length > 0) return
-    // Undo does not survive a restart, so the next start offers it for a node that is still drained or demoted.
+    // Keep the journal entry, so that the next start can offer to undo a drain or demotion.
     if (state === 'stopped' && emptiesNode(operation))
       this.#tryWrite(() => unfinished.note(operation, active.user))
     else this.#tryWrite(() => unfinished.forget(id))
@@ -461,7 +461,7 @@ export class Operations {
   }
 }
 
-/** The next start reverts the leftovers of other actions, but not those of a restore. */
+/** Returns the changes that the next start cannot revert automatically. Only backup restores have any. */
 function lastingLeftovers({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

@@ -1,4 +1,5 @@
-// Removes pins left over from a crash, a cancellation or a failed start, once their services are running.
+// Removes temporary placement constraints (pins) that a crash, cancellation or failed start left behind, once
+// the service is running again.
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'
@@ -10,7 +11,7 @@ const REQUEST_TIMEOUT_MS = 30_000
 interface PinReleaseDeps {
   readonly store: PinStore
   readonly clusters: Pick<Clusters, 'snapshot' | 'engine' | 'connection'>
-  /** Changing the spec under a running operation would end it as superseded. */
+  /** Whether an operation is running on the service. Removing the pin then would supersede that operation. */
   readonly isChanging: (connectionId: string, service: string) => boolean
   readonly log: Log
 }

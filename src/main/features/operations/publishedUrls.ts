@@ -15,7 +15,7 @@ const deploys: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
 ])
 const MAX_URLS = 6
 
-/** As in `Open http://10.20.0.12:8080 (node2)`; null if there is nothing to open. */
+/** Returns text such as `Open http://10.20.0.12:8080 (node2)`, or null if no port is published. */
 export function describePublishedUrls(
   { action, target }: Pick<Operation, 'action' | 'target'>,
   state: ClusterState,

@@ -1,4 +1,4 @@
-// Quitting during different kinds of work on the demo swarm, and what the next start finds.
+// Tests quitting during different kinds of work on the demo swarm, and the state after the next start.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

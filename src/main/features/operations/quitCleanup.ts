@@ -13,14 +13,14 @@ import type { ReplicaChange } from './replicaChangeStore.ts'
 
 const POLL_INTERVAL_MS = 500
 
-/** Services that one operation scaled for its own duration. */
+/** Tracks the services that an operation has scaled temporarily. */
 export class ScaledServices {
-  /** Not scaled back yet. */
+  /** Services whose original replica count has not been restored yet. */
   readonly pending = new Map<string, ReplicaChange>()
-  /** Stopped and scaled back, but not yet seen with a task. */
+  /** Stopped services that were scaled up again, but have not started a task yet. */
   readonly restarted = new Map<string, ReplicaChange>()
 
-  /** Records every entry that goes into the crash journal. */
+  /** Wraps the crash journal, so that every journal entry is also tracked here. */
   recording(journal: ReplicaJournal): ReplicaJournal {
     return {
       pins: journal.pins,

@@ -46,7 +46,7 @@ export function createPeopleFeature(
 ) {
   const find: FindRequirement = (kind, ids) => {
     const found = ids.flatMap((id) => resolvers[kind](String(id)) ?? [])
-    // Let the handler report that it does not exist.
+    // Let the handler report that the resource does not exist.
     if (found.length === 0) return { clusters: 'none' }
     const roles = found.flatMap(({ role }) => role ?? [])
     return {
@@ -104,7 +104,7 @@ export function createPeopleFeature(
   const handlers: Handlers['people'] = {
     list: async (_, { caller }) => listPeople(caller),
     add: async (draft, { caller }) => {
-      // The audit log could not tell the two apart.
+      // Reject the OS user's name, because the audit log could not distinguish that user from the token.
       if (draft.name.toLowerCase() === deps.user.toLowerCase())
         throw new AppError('object.name', `${deps.user} is the account that runs Swarmdeck.`, {
           field: 'name',

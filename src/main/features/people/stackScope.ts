@@ -53,14 +53,14 @@ export function createStackScope(
   { clusters, volumes, findResource }: StackScopeDeps,
 ): OwnStacks {
   const scope = { names: new Set(stacks) }
-  /** Objects that this token changed. It must see the result even if their names lack the stack prefix. */
+  /** Objects that this token has changed. They stay visible to it even if their names lack the stack prefix. */
   const changed = new Set<string>()
 
   function isInScope(connectionId: string | null, { kind, id }: StackResource): boolean {
     if (kind === 'stack') return scope.names.has(id)
     if (!isObject(kind)) {
       const found = findResource(kind, id)
-      // Let the handler report that it does not exist.
+      // Let the handler report that the resource does not exist.
       return !found || has(found.connectionId ?? connectionId, found.parts)
     }
     const state = connectionId === null ? null : clusters.snapshot(connectionId)
@@ -72,7 +72,7 @@ export function createStackScope(
       kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
     if (network !== undefined) return isIn(scope, network)
     if (changed.has(`${connectionId} ${kind} ${id}`)) return true
-    // `shop_eu_web` may belong to a stack `shop_eu` that was removed or is not in the cluster state yet.
+    // Require an exact prefix, because `shop_eu_web` may belong to an unknown stack `shop_eu` rather than to `shop`.
     if (kind === 'service' || kind === 'network') return scope.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
     // Names such as `shop_db_password` are common, so the longest matching stack name wins.
     for (let end = id.lastIndexOf('_'); end > 0; end = id.lastIndexOf('_', end - 1)) {

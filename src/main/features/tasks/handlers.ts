@@ -82,7 +82,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
       const container = await findTaskContainer(deps, asked.connectionId, asked.task, signal)
       let end = (_error: AppError | null): void => {}
       let outcome: AppError | null = new AppError('cancelled', 'Cancelled')
-      // A reader that has stopped reading must not hold up shutdown.
+      // End the transfer at shutdown, so that a stalled client cannot delay it.
       const endAtShutdown = (): void => {
         end(shuttingDown())
         end = () => {}

@@ -99,12 +99,16 @@ export function previewReplacement(context: ServiceContext, reference: string): 
       consequence(
         'busy',
         `Swarm starts a new task ${delay === 0 ? 'immediately' : `after ${delay} s`}.`,
-        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any eligible node.',
+        isGlobal
+          ? `The new task also runs on ${node}.`
+          : staysPut
+            ? ''
+            : 'The new task can run on any eligible node.',
       ),
       others.length === 0
         ? consequence(
             'warn',
-            `${service.name} is down until then.`,
+            `${service.name} is down until the new task starts.`,
             startsFirst
               ? 'To avoid downtime, restart the service instead. The new task then starts before this one stops.'
               : '',
@@ -123,7 +127,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
           ]
         : []),
       ...(maxAttempts > 0
-        ? [consequence('warn', `It counts as one of ${maxAttempts} restart attempts.`)]
+        ? [consequence('warn', `The replacement counts as one of ${maxAttempts} restart attempts.`)]
         : []),
       consequence('idle', 'Files written inside its container are removed. Volumes are kept.'),
     ],

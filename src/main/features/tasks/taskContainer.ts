@@ -67,7 +67,7 @@ const exitedContainer = z.object({
   }),
 })
 
-/** Only the node has these exit details. Errors: those of `findTaskContainer`, and `engine.failed`. */
+/** Reads a container's exit details from its node. Errors: see `findTaskContainer`, plus `engine.failed`. */
 export async function readContainerExit(...args: Parameters<typeof findTaskContainer>): Promise<{
   readonly serviceId: string
   readonly outOfMemory: boolean
@@ -87,7 +87,7 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
   }
 }
 
-/** After a not-found error, checks whether the container itself is gone. Swarm removes those of old tasks. */
+/** Improves a not-found error if the container no longer exists. Swarm removes the containers of old tasks. */
 export async function explainMissingContainer(
   error: unknown,
   { name, node, id, engine }: TaskContainer,

@@ -1,4 +1,4 @@
-// Runs one command in a container, without a terminal. It is started exactly once, and its end is always confirmed with Docker.
+// Runs a command in a container without a TTY. The command is never retried, and its exit is confirmed with Docker.
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
@@ -18,7 +18,7 @@ const REQUEST_TIMEOUT_MS = 20_000
 const STOP_TIMEOUT_MS = 25_000
 const POLL_INTERVAL_MS = 100
 const RECONNECT_INTERVAL_MS = 2_000
-/** Docker closes the output a moment before it records the exit code. */
+/** How many times to poll for the exit code, which Docker records shortly after the output closes. */
 const EXIT_CODE_POLLS = 20
 const STOP_ATTEMPTS = 3
 
@@ -91,7 +91,7 @@ async function waitForEnd(
     interrupt.addEventListener('abort', () => resolve(false), { once: true, signal: detach }),
   )
   if (await Promise.race([readOutput(engine, started, detach), interrupted])) {
-    // A lost connection can look like the end of the output. A response on the same connection rules that out.
+    // Confirm the exit over the same connection, because a dropped connection also ends the output.
     const exitCode = await pollExitCode(engine, started.execId).catch(() => null)
     if (exitCode !== null) return { kind: 'exited', exitCode }
   }
@@ -139,7 +139,7 @@ async function pollExitCode(engine: Engine, execId: string): Promise<number | nu
   return exec.Running ? null : exec.ExitCode
 }
 
-/** Reconnects if necessary. Docker forgets a command together with its container. */
+/** Inspects the exec, reconnecting if needed. If its container was removed, reports the exec as not running. */
 async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal) {
   const engine = await (await getHost(signal)).engine(signal)
   return inspectExec(engine, execId, signal).catch((error: unknown) => {
@@ -150,7 +150,7 @@ async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal)
 }
 
 /**
- * Docker has no request that ends an exec, so a script does it: in the container, or as root on the node if that fails.
+ * Docker has no API to stop an exec, so this runs a kill script in the container, or on the node if that fails.
  * @returns whether the command is confirmed to have ended
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {
@@ -171,7 +171,7 @@ async function stopCommand(started: StartedCommand): Promise<boolean> {
         await shell.runOrThrow(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })
       ).trim()
     }
-    // More than one attempt, because the process may not exist yet right after its start.
+    // Retry, because a command that was just started may not have a process yet.
     for (let attempt = 0; attempt < STOP_ATTEMPTS; attempt += 1) {
       let outcome = await inContainer().catch(() => 'none')
       const state = await inspect(started, signal)

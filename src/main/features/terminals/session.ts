@@ -23,7 +23,7 @@ const CLEANUP_DELAYS_MS = [2_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_60
 const RESET_SEQUENCE = '\x1b[?1047l\x1b[!p\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[0m\r\n'
 
 export interface SessionEvents {
-  /** After each change of `state` or `shell`. */
+  /** Called after each change to `state` or `shell`. */
   changed(): void
   started(shell: ShellInfo): void
   /** Called when the shell exits or fails to start. */

@@ -52,7 +52,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       'create',
       '--quiet',
       '--detach',
-      // Otherwise, containers from a previous run could be mistaken for this run's.
+      // Stop containers immediately, so that leftovers from a previous test run are not mistaken for new ones.
       '--stop-grace-period',
       '0s',
       '--name',

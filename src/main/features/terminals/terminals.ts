@@ -29,7 +29,7 @@ export interface TerminalOptions {
   readonly user: string
 }
 
-/** May differ from the requested target if the task has been replaced. */
+/** Where the terminal actually runs. Differs from the requested target if the task has been replaced. */
 interface ResolvedTarget {
   readonly target: TerminalTarget
   readonly name: string
@@ -172,7 +172,6 @@ export class Terminals {
     return terminal
   }
 
-  /** @param before the terminal's previous task */
   async #find(options: TerminalOptions, before: Task | null, signal: AbortSignal): Promise<ResolvedTarget> {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RESOLVE_TIMEOUT_MS)])
     const { feed } = this.#deps.clusters.get(options.connectionId)

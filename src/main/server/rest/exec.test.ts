@@ -81,7 +81,7 @@ describe('results', { timeout: 30_000 }, () => {
   })
 
   it('reports a timed-out command that it could not stop', async () => {
-    // The image has no shell, and neither do the demo's nodes.
+    // The command cannot be stopped, because neither the image nor the demo nodes have a shell.
     const { json } = await post(exec(['sleep', '600'], { service: 'shop_checkout', timeoutSeconds: 1 }))
     expect(json).toMatchObject({ code: 'command.failed', details: { timedOut: true, stopped: false } })
   })
@@ -197,7 +197,7 @@ describe('access', { timeout: 30_000 }, () => {
       await get('/api/automation'),
       await get(`/api/automation/${id}/runs`),
       await admin.actions.audit({}),
-      // Alerts and webhooks quote these.
+      // These fields are included in alerts and webhooks.
       [run.detail, run.log],
       app.logged,
     ]

@@ -51,13 +51,13 @@ export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
   return { seconds, isDeadline: seconds > 0 }
 }
 
-/** Only an explicit `wait` is a deadline. */
+/** Timing out is an error only if the request specified `wait`. */
 export const waitFromBody = (wait: number | undefined, defaultSeconds: number): Wait => ({
   seconds: wait ?? defaultSeconds,
   isDeadline: wait !== undefined && wait > 0,
 })
 
-/** Waits for `?wait`, which defaults to `seconds`. */
+/** Runs an action and waits up to `?wait` seconds for it to finish. `seconds` is the default. */
 export async function runAction(request: RestRequest, action: ActionInput, seconds = 0): Promise<Operation> {
   const wait = waitFromQuery(request, seconds)
   const connectionId = await resolveConnection(request)

@@ -72,7 +72,7 @@ export async function readBody(
 export async function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer | null> {
   const chunks: Buffer[] = []
   let length = 0
-  // Not destroyed when reading stops early: the socket still carries the response.
+  // Keep the socket open if reading stops early, because the response still has to be sent.
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     if (!Buffer.isBuffer(chunk)) continue
     length += chunk.length

@@ -37,7 +37,7 @@ const isDamaged = (error: unknown): boolean =>
 function open(path: string, maxBytes: number): OpenBlockFile {
   closeSync(openSync(path, 'a', 0o600))
   chmodSync(path, 0o600)
-  // The desktop and the browser host may have it open at once: one writes, both read.
+  // The desktop app and the browser host may both have the file open, but only one of them writes.
   const database = new DatabaseSync(path, { timeout: 3000 })
   try {
     database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;`)

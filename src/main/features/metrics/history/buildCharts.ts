@@ -7,7 +7,7 @@ import type { SeriesKey, Measure, Subject } from './series.ts'
 type Series = MetricsHistory['cpu'][number]
 type Row = ReadonlyArray<number | null>
 
-/** More series would be unreadable. The total still includes all of them. */
+/** Limits the lines in a chart to keep it readable. The total still includes the omitted series. */
 const MAX_BREAKDOWN_SERIES = 12
 
 export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 'network' | 'byNode'>

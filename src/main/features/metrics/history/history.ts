@@ -23,7 +23,7 @@ export interface History {
 }
 
 const fileName = 'swarmdeck.metrics.db'
-/** A month of 100 services takes a few MB. For 10,000 tasks, this holds one day of per-minute data. */
+/** A month of 100 services takes a few MB. With 10,000 tasks, the limit allows one day of per-minute data. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024
 /** A crashed worker is restarted at most this often. */
 const RESTART_DELAY_MS = 60_000

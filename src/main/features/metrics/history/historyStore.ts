@@ -11,7 +11,7 @@ import {
   type Subject,
 } from './series.ts'
 
-/** A time range of one series. `values` holds one run per measure, with NaN for gaps. */
+/** A time range of one series. `values` holds all slots of each measure in turn, with NaN for gaps. */
 export interface Block {
   readonly grain: number
   readonly start: number
@@ -45,7 +45,7 @@ export interface HistoryData {
 }
 
 interface OpenBlock extends Block {
-  /** The slot being filled, and how much of its duration the mean covers so far. */
+  /** The index of the slot being filled. `filledMs` is how much of that slot has been measured so far. */
   slot: number
   filledMs: number
   isDirty: boolean

@@ -12,7 +12,7 @@ export interface Resolution {
   /** The number of values per measure in one block. */
   readonly slots: number
   readonly keptMs: number
-  /** Whether it is written to the file. */
+  /** Whether data at this resolution is saved to disk. */
   readonly lasting: boolean
 }
 
@@ -24,7 +24,7 @@ export const resolutions = [
 
 export const blockMs = ({ slotMs, slots }: Resolution): number => slotMs * slots
 
-/** `lately` and `week` are for testing alert rules. They use the full resolution to catch short peaks. */
+/** `lately` and `week` are used to preview alert rules, at full resolution to catch short peaks. */
 export type HistoryRange = MetricsRange | 'lately' | 'week'
 
 /** For each range: its length, the step between points, and its resolutions. A coarser resolution fills gaps. */

@@ -1,6 +1,6 @@
 // The history has one series for each node, service and task slot, with a few measures each.
 
-/** In storage order within a block. */
+/** The recorded metrics, in the order in which a block stores them. */
 export const measures = ['cpu', 'memory', 'networkIn', 'networkOut', 'disk'] as const
 export type Measure = (typeof measures)[number]
 
@@ -13,7 +13,7 @@ export const measureCounts: Readonly<Record<SeriesKey['kind'], number>> = { node
  */
 export interface SeriesKey {
   readonly kind: 'node' | 'service' | 'task'
-  /** A node's id, or a name. */
+  /** The node id, service name or task name. */
   readonly name: string
   /** A service's stack (empty if it has none), or a task's service. */
   readonly owner: string

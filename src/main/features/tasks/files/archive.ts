@@ -125,7 +125,7 @@ export async function listArchive(
   }
 }
 
-/** Any further links are treated as files, because long lists of links usually point to executables. */
+/** Symlinks beyond this limit are assumed to point to files, as they usually do in folders such as /bin. */
 const MAX_RESOLVED_LINKS = 200
 const LINK_CONCURRENCY = 5
 

@@ -243,7 +243,7 @@ async function putArchive(
   }
 }
 
-/** Docker writes underneath a tmpfs mount, out of the container's sight. An empty test file detects this. */
+/** Uploads an empty test file to detect tmpfs folders, where Docker's uploads are invisible to the container. */
 async function probe(
   container: TaskContainer,
   folder: string,

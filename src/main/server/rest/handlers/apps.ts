@@ -19,16 +19,16 @@ import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
 const fields = deployApp.schema.shape
-/** The action validates these in more detail. */
+/** Runtime settings. The deploy action validates them in more detail. */
 const runtimeFields = {
-  /** Host name of the node that builds. */
+  /** The hostname of the node that builds the image. */
   build_on: fields.buildOn,
   registry: z.string().optional(),
   build_secrets: fields.buildSecrets,
   volumes: z.array(z.object({ name: z.string(), path: z.string() })).optional(),
   /** Names of overlay networks. */
   networks: z.array(z.string()).optional(),
-  /** Bytes. */
+  /** The memory limit in bytes. */
   memory_limit: fields.memoryLimit,
   health_check: fields.healthCheck,
   address: z.looseObject({}).optional(),
@@ -54,7 +54,7 @@ const deployBody = z.object({
   env: z.record(z.string(), z.string()).optional(),
   /** Names of swarm secrets. */
   secrets: z.array(z.string()).optional(),
-  /** Runs once with each new version's image before it takes over. */
+  /** A pre-deploy command that runs once in each new image, before that version goes live. */
   before: z.string().optional(),
   /** Whether new commits are deployed automatically. */
   auto_deploy: z.boolean().optional(),
@@ -63,7 +63,7 @@ const deployBody = z.object({
   ...runtimeFields,
   /** Commits the Dockerfile to the branch first. */
   save_dockerfile: z.boolean().optional(),
-  /** Builds this commit instead of the newest; a `POST /api/apps/:app/deploy` keeps the branch. */
+  /** Builds this commit instead of the latest. With `POST /api/apps/:app/deploy`, the app still tracks its branch. */
   commit: z
     .string()
     .regex(/^[0-9a-f]{7,40}$/, 'A commit hash must have 7 to 40 hexadecimal digits.')
@@ -90,7 +90,7 @@ const snakeCaseKeys = <T>(values: Readonly<Record<string, T>>): Record<string, T
 
 const settings = z.object(snakeCaseKeys(changeApp.schema.shape))
 
-/** Reports errors at the REST field. `names` lists the fields that differ by more than their case. */
+/** Converts field names in errors to their REST names. `names` overrides the default snake_case conversion. */
 async function withRestFields<T>(
   work: () => Promise<T>,
   names: Readonly<Record<string, string>> = {},
@@ -148,7 +148,7 @@ async function buildAndDeploy(
     subject: found.subject.slice(0, 500),
     type: found.plan.type,
     dockerfile: editedDockerfile ?? found.plan.dockerfile,
-    // A generated Dockerfile is generated again for each version.
+    // Save the Dockerfile only if it was customized. Otherwise it is regenerated for each version.
     keepsDockerfile: [editedDockerfile, version, build, start].some((each) => each !== undefined),
     port: found.plan.port,
     ...camelCaseKeys(rest),

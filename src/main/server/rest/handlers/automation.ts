@@ -157,7 +157,7 @@ async function readTrigger(
   }
   const before = current?.kind === 'schedule' ? current : undefined
   const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body
-  // The start of an interval is a local date, so it has to be read again in another time zone.
+  // Parse an interval again if the time zone changes, because its start date is in local time.
   const movesInterval = before?.interval !== undefined && timeZone !== before.timeZone
   const text = body.schedule ?? (movesInterval ? before.words : undefined)
   if (text === undefined) return before && { ...before, timeZone, catchUp }

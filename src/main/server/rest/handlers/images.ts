@@ -72,7 +72,7 @@ const describeSpace = ({ hostname, imageBytes, buildCache, containers }: NodeSpa
   endedContainerBytes: containers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
 })
 
-/** `24h`, `90m`, `7d`. */
+/** Converts a duration such as `24h`, `90m` or `7d` to hours. */
 function parseHours(text: string): number {
   const days = /^(\d+)d$/.exec(text)?.[1]
   const nanoseconds = days === undefined ? parseDuration(text) : Number(days) * 86_400e9

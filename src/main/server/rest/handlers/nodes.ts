@@ -9,7 +9,7 @@ import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRe
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
-/** Other values are passed on, so that the action rejects them at their field. */
+/** Parses a boolean query parameter. Invalid values pass through, so that the action's validation reports them. */
 const flag = z
   .string()
   .default('false')

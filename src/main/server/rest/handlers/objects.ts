@@ -12,10 +12,10 @@ import type { Handler } from '../route.ts'
 
 /** A config holds up to 1000 KiB, and base64 or JSON escapes make it longer. */
 const MAX_BODY_BYTES = 4 * MIB
-/** Services switch to a new version one at a time. */
+/** Rotation can take a long time, because services are updated one at a time. */
 const ROTATION_WAIT_SECONDS = 15 * 60
 
-/** These become the action's `data`, and the action validates them. */
+/** The ways to supply a value. They are converted to the action's `data` field and validated there. */
 const valueFields = {
   text: z.string().optional(),
   base64: z.string().optional(),
@@ -103,7 +103,7 @@ function readValue({ text, base64, generate }: Json): unknown {
   return { ...(typeof options === 'object' ? options : {}), from: 'generated' }
 }
 
-/** An existing version already has a value. */
+/** Returns `version`, and rejects a request that also supplies a new value. */
 function readVersion({ version, text, base64, generate }: Json): unknown {
   if ([text, base64, generate].every((each) => each === undefined)) return version
   throw new AppError('input.invalid', 'Specify either an existing version or a new value, not both.', {
@@ -111,7 +111,7 @@ function readVersion({ version, text, base64, generate }: Json): unknown {
   })
 }
 
-/** A secret driver supplies the value. Configs have no driver. */
+/** Whether a secret driver supplies the value. Throws for a config, or if the request also has a value. */
 function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): boolean {
   if (driver === undefined) return false
   if (kind === 'config')

@@ -55,7 +55,7 @@ export const logs: Handler = {
   },
 }
 
-/** The contract checks the range. */
+/** Parses the `tail` parameter. Its range is validated later by the contract. */
 function parseTail(text: string): 'all' | number {
   if (text === 'all') return text
   if (/^-?\d+$/.test(text)) return Number(text)
