@@ -17,7 +17,7 @@ export function App({ api, router }: AppProps) {
         <section aria-label="Notices">
           <Notifications position="bottom-right" limit={4} withinPortal={false} />
         </section>
-        {/* Every cluster change restarts a transition, which would delay navigation by seconds in a large cluster. */}
+        {/* Transitions are off: each cluster update restarts them, which delays navigation in large clusters. */}
         <RouterProvider router={router} useTransitions={false} />
       </ApiProvider>
     </SwarmdeckTheme>

@@ -33,6 +33,6 @@ if (root) {
       </ActiveHostContext>
     </StrictMode>,
   )
-  // A page that fails to preload reports its error when it is opened.
+  // Ignore preload errors. They are reported when the user opens the page.
   preloadPages().catch(() => {})
 }

@@ -1,5 +1,5 @@
-// The route table. A hash router lets one HTML file serve every URL, with the same history, reload and link behavior in
-// both hosts. The two start pages are in the entry bundle. Other pages load lazily, and the most used ones are preloaded.
+// The route table. A hash router lets one HTML file serve every URL, in both the desktop app and the browser.
+// Welcome and Overview are in the entry bundle. Other pages load lazily, and the most used ones are preloaded.
 import { createHashRouter, Navigate, type RouteObject } from 'react-router'
 import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { DemoRedirect } from './features/frame/DemoRedirect.tsx'
@@ -201,7 +201,7 @@ const routes: RouteObject[] = [
   },
 ]
 
-/** The browser is also idle while the first page waits for its data. */
+/** Delays preloading, because idle callbacks also fire while the first page is still waiting for its data. */
 const PRELOAD_DELAY_MS = 1500
 const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 

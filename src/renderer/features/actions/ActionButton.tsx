@@ -11,7 +11,7 @@ export interface ActionButtonProps {
   readonly icon?: ReactNode
   readonly children: ReactNode
   readonly color?: 'red'
-  /** A reason specific to this object. Cluster-wide reasons are checked automatically. */
+  /** Why this action is disabled. Cluster-wide reasons, such as a lost connection, are checked automatically. */
   readonly disabledReason?: string | null
   readonly size?: 'xs' | 'sm'
   /** Use for at most one button per view. */

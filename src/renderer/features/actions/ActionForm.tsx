@@ -38,19 +38,19 @@ export interface ActionFormProps {
   readonly isReady?: boolean | ((isLater: boolean) => boolean)
   /** True while a required checkbox is unchecked. The preview is still shown. */
   readonly held?: boolean
-  /** True while the input is being debounced. The last preview stays visible, and the button waits. */
+  /** True while the input is being debounced. The last preview stays visible, and submission is delayed. */
   readonly settling?: boolean
-  /** Called when the user has seen a conflict. Should adopt the latest state as the new baseline. */
+  /** Called when the user clicks "Check again". Should drop outdated preconditions, such as `from`. */
   readonly onRecheck?: () => void
-  /** A function receives the current preview and error. */
+  /** The form's fields, or a render function that receives the current preview and error. */
   readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
   /** Rendered below the error, to offer a way to proceed. */
   readonly afterError?: (refusal: AppErrorData) => ReactNode
   /** Whether `children` contain a field to focus. Default: true if there are children. */
   readonly hasField?: boolean
-  /** The actions of a rule, if they differ from those that are previewed and run now. */
+  /** The actions to save in an automation rule, if they differ from `actions`. */
   readonly ruleActions?: readonly [ActionInput, ...ActionInput[]]
-  /** Reports whether the form creates a rule. Must be stable. */
+  /** Called with true if submitting will create a rule instead of running now. Must be a stable callback. */
   readonly onLater?: (isLater: boolean) => void
 }
 
@@ -217,7 +217,7 @@ const withStackFile = (
 export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** As in `media_ftp was rejected; 2 of 3 are in progress.` Undefined for a single action. */
+  /** For example, `media_ftp was rejected; 2 of 3 are in progress.` Undefined for a single action. */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void
   readonly reset: () => void
@@ -271,7 +271,7 @@ export function useRunActions(
 }
 
 export interface Preview {
-  /** The last loaded preview, kept to avoid flicker while typing. Null before the first. */
+  /** The last loaded preview, kept to avoid flicker while typing. Null until the first preview loads. */
   readonly preview: ActionPreview | null
   /** Whether the preview belongs to the current actions. */
   readonly isCurrent: boolean

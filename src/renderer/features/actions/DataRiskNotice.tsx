@@ -1,4 +1,4 @@
-// Shows how an action would separate services from their data, and asks for the confirmation that it then needs.
+// Warns that an action would separate services from their data, and asks the user to confirm.
 import { Button, Checkbox, Stack } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -13,25 +13,25 @@ export interface DataConsent {
   readonly risks: readonly DataRisk[]
   readonly isAccepted: boolean
   readonly setAccepted: (isAccepted: boolean) => void
-  /** The action must wait for the checkbox. */
+  /** True if there are risks that the user has not accepted yet. */
   readonly isMissing: boolean
   readonly onPinned: (risk: DataRisk) => void
   readonly apply: (action: ActionInput) => ActionInput
 }
 
-/** @param refusal the error of the last attempt, which may name risks that the preview could not know */
+/** @param refusal the error from the last attempt, which may list risks that the preview did not detect */
 export function useDataConsent(
   previewed: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // An error is not refreshed like a preview, so the risks that a pin has resolved are dropped from it.
+  // The error's list of risks is never refetched, so track which risks the user has fixed by pinning a service.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const refused = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
   )
   const risks = [...new Map([...(previewed ?? []), ...refused].map((risk) => [risk.text, risk])).values()]
   const key = risks.map(({ text }) => text).join('\n')
-  // The consent is for these risks only.
+  // If the list of risks changes, the user must confirm again.
   const [acceptedKey, setAcceptedKey] = useState<string | null>(null)
   const isAccepted = key !== '' && acceptedKey === key
   return {
@@ -44,14 +44,14 @@ export function useDataConsent(
   }
 }
 
-/** The notice already shows a `data.atRisk` error. */
+/** Filters out `data.atRisk` errors, because DataRiskNotice already shows them. */
 export const unlessDataRisk = (error: AppErrorData | null): AppErrorData | null =>
   error?.code === 'data.atRisk' ? null : error
 
 interface DataRiskNoticeProps {
   readonly connectionId: string
   readonly consent: DataConsent
-  /** The action is saved as a rule, which cannot confirm anything. */
+  /** True if the action is saved as an automation rule. Rules cannot accept data loss. */
   readonly isRule?: boolean
 }
 

@@ -12,8 +12,8 @@ export interface DraftActionFormProps extends Omit<
   'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
-   * Compared by value, and undefined while the fields are invalid. An action that can become a rule must always be
-   * passed, with `isReady`, because its kind determines which triggers are offered.
+   * Compared by value. Pass undefined while the fields are invalid. Exception: if the action can be saved as a
+   * rule, always pass it and set `isReady` instead, because its kind determines which triggers are offered.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */

@@ -1,4 +1,4 @@
-// Shows a health finding about the page's object, with its remedy.
+// Shows a health problem of the current node, service or cluster, and how to fix it.
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'

@@ -27,7 +27,7 @@ const versions = [
   { value: 'minor', label: 'The newest minor version, as in 1.x' },
 ] as const
 
-/** An unchanged image means the tag that the service has when the action runs, so that a rule never reverts a release. */
+/** If the image is unchanged, follows the service's tag at run time, so that a rule never reverts a release. */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
   return { ...action, image: withoutDigest(action.image), newest: action.newest ?? 'build' }
@@ -45,7 +45,7 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   const [wanted, setWanted] = useState<Actions>([withDefaults(all[0]), ...all.slice(1).map(withDefaults)])
   const [primary] = wanted
   const isOne = wanted.length === 1
-  // The actions of a saved rule may differ from each other, so only what the user changes applies to all of them.
+  // The actions of a saved rule may have different options, so override only the options that the user changes.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
     initial: { image: primary.image, choices: noChoices },
@@ -66,7 +66,7 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   }
   const chooseVersion = (value: string | null) => {
     const chosen = value === 'build' || value === 'patch' || value === 'minor' ? value : undefined
-    // These choices ignore the field, so it must not show another image.
+    // The "newest" options ignore the Image field, so reset the field to the current image.
     form.set({
       ...(chosen !== undefined && { image: primary.image }),
       choices: { ...choices, newest: chosen },

@@ -85,7 +85,7 @@ export function RemoveWithVolumes({ action: removal, ...common }: RemoveWithVolu
 
 const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
-/** For an app, only volumes that no other service mounts. */
+/** A volume belongs to an app only if no other service mounts it. */
 function belongsToTarget({ stack, services }: Volume, action: Remove): boolean {
   if (action.kind === 'stack.remove') return stack === action.stack
   const { app } = action
@@ -105,7 +105,7 @@ function useVolumes(connectionId: string): VolumeInventory | null {
   const [reading, setReading] = useState<VolumeInventory | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    // On failure, the removal still works, but offers no volumes.
+    // If listing the volumes fails, the dialog still works but has no volumes to select.
     follow(client, connectionId, stop.signal, setReading).catch(() => {})
     return () => stop.abort()
   }, [client, connectionId])

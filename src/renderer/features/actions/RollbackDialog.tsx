@@ -20,13 +20,13 @@ export interface RollbackDialogProps {
   readonly onClose: () => void
 }
 
-/** As in `web:4.12.0`. */
+/** Returns a short image name, such as `web:4.12.0`. */
 function versionOf(image: string): string {
   const { name, tag, digest } = imageParts(image)
   return tag === '' ? `${name}@${digest}` : `${name}:${tag}`
 }
 
-/** The service page has the full history. */
+/** Keeps the list short. The service page shows the full history. */
 const MAX_OLDER_IMAGES = 5
 
 export function RollbackDialog({ action, ...common }: RollbackDialogProps) {

@@ -19,7 +19,7 @@ export interface ScaleDialogProps {
   readonly onClose: () => void
 }
 
-/** One service, or the same count for several. */
+/** Scales one or more services to the same replica count. */
 export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogProps) {
   const [wanted, setWanted] = useState(initialActions)
   const initial: { readonly replicas: string | number } = { replicas: initialActions[0].replicas }

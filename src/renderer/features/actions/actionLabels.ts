@@ -35,13 +35,13 @@ export function targetOf(action: ActionInput): string {
 const namesOf = (names: readonly string[], noun: string): string =>
   names.length === 1 ? (names[0] ?? noun) : `${names.length} ${noun}`
 
-/** As in `Restart shop_api` or `Restart 3 services`. For a single action, the preview's title replaces it. */
+/** The dialog title until the preview loads, such as `Restart shop_api` or `Restart 3 services`. */
 export function provisionalTitle(actions: readonly [ActionInput, ...ActionInput[]]): string {
   const [first] = actions
   return `${verbOf(first)} ${actions.length === 1 ? targetOf(first) : groupName(actions)}`
 }
 
-/** As in `3 services`. */
+/** Describes the targets of a bulk action, such as `3 services`. */
 export const groupName = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
   `${actions.length} ${actions[0].kind.replace(/\..*/, '')}s`
 
@@ -93,7 +93,7 @@ export function mergePreviews(
   }
 }
 
-/** A consequence of the whole group appears in every preview. */
+/** Removes duplicates, because every preview repeats the consequences that apply to the whole group. */
 const deduplicate = (all: readonly Consequence[]): Consequence[] => [
   ...new Map(all.map((each) => [`${each.text}${each.detail}`, each])).values(),
 ]

@@ -3,7 +3,7 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface EarlierImage {
   readonly image: string
-  /** The ISO time at which it was replaced. */
+  /** When the image was replaced, as an ISO timestamp. */
   readonly until: string
 }
 

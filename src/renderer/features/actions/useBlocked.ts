@@ -1,4 +1,4 @@
-// Why changes are not possible right now. Disabled controls show this reason, including any required role.
+// Hooks that return why the user cannot make changes, such as a missing role. Disabled controls show the reason.
 import { useQuery } from '@tanstack/react-query'
 import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
@@ -18,7 +18,7 @@ import {
   type ClusterSnapshot,
 } from '../../api/cluster.ts'
 
-/** `cluster`: an operator whose token is for all stacks. */
+/** `cluster` requires the operator role and a token that is not limited to specific stacks. */
 export type RequiredAccess = Role | 'cluster'
 
 export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {
@@ -33,7 +33,7 @@ const blocks: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string
   admin: (state) => getBlockedReason(state, 'admin'),
 }
 
-/** Null if changes are possible. @param needed the required role */
+/** Returns why changes are blocked, or null if they are allowed. */
 export function useBlocked(needed: RequiredAccess = 'operator'): string | null {
   const transport = useTransportStatus()
   const reason = useClusterSelect(blocks[needed])

@@ -15,7 +15,7 @@ interface ScaleBack {
   readonly field: ReactNode
   /** The field is empty or holds a valid time. */
   readonly isReady: boolean
-  /** Schedules the undo of these operations. */
+  /** Creates rules that undo these scale operations at the entered time. */
   readonly save: (done: readonly Operation[]) => void
 }
 

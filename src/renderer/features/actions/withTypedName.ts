@@ -1,4 +1,5 @@
-// The main process checks the typed name too, because it may have become necessary after the dialog opened.
+// Adds the name that the user typed as confirmation to the action. The main process checks it too, because
+// confirmation may have become necessary after the dialog opened.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 /** @param typed empty if the dialog required no name */

@@ -56,7 +56,7 @@ function choiceOf(when: AlertRule['when']): string {
 }
 const findingChoices = Object.entries(FINDING_LABELS).map(([value, label]) => ({ value, label }))
 
-/** The standard intervals, plus the rule's current one. */
+/** Returns the standard reminder intervals, plus the rule's current interval. */
 const getReminderOptions = (current: number) =>
   [...new Set([0, 1, 4, 12, 24, current])]
     .sort((a, b) => a - b)

@@ -3,7 +3,7 @@ import type { AlertRule } from '../../../shared/model/alert.ts'
 
 type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
 
-/** Only the findings that count as health problems. */
+/** Labels for the health problems that can trigger an alert. */
 export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   quorumLost: 'the quorum is lost',
   quorumTight: 'one more manager failure would lose the quorum',

@@ -20,7 +20,7 @@ export function useAlerts(): Latest<Alert[]> {
 export const useAlertRules = () =>
   useQuery({ ...alertRulesQuery(useClient()), enabled: useStacksBlock() === null })
 
-/** A mutation of rules or channels that refetches them afterward. */
+/** Runs a mutation, then refetches the alert rules and channels. */
 export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess: () => void = () => {}) {
   const cache = useQueryClient()
   return useMutation({

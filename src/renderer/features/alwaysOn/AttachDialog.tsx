@@ -50,7 +50,7 @@ export function AttachDialog({ current, onClose }: AttachDialogProps) {
         onSubmit={save}
         onCancel={onClose}
         submitLabel="Connect"
-        intro="A server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that its access token can be read."
+        intro="A server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that Swarmdeck can read the service’s access token."
         errorTitle="The host was not saved."
         note={secretStorageNote}
       >

@@ -30,7 +30,7 @@ export function HeartbeatPanel() {
   const test = useMutation({
     mutationFn: () => client.heartbeat.test(),
     onError: (error) => {
-      // A failed request is shown as the last result.
+      // The panel already shows delivery failures under "Last request", so skip the notification.
       if (errorData(error).code !== 'alert.undelivered') notifyError(error)
     },
     onSettled,
@@ -51,7 +51,7 @@ export function HeartbeatPanel() {
     >
       <div className={classes.content}>
         <p>
-          While it runs rules, Swarmdeck requests a URL every minute. A monitor such as Healthchecks.io or
+          Swarmdeck pings a URL every minute while automation is running. A monitor such as Healthchecks.io or
           Uptime Kuma notifies you when the requests stop.
         </p>
         {heartbeat.isError && (

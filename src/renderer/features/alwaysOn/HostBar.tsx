@@ -1,4 +1,5 @@
-// If an always-on host is configured, this bar shows which instance the window displays and switches to the other.
+// Shows whether the window is connected to the local Swarmdeck or to the always-on host, with a button to
+// switch. Hidden if no always-on host is configured.
 import { Button } from '@mantine/core'
 import { IconDeviceLaptop, IconServer } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'

@@ -135,7 +135,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
   )
 }
 
-/** Stops the operation if `signal` aborts, and still waits for its end. */
+/** Waits for the operation to finish. If `signal` aborts, asks the operation to stop and keeps waiting. */
 async function waitForEnd(client: Client, operationId: string, signal: AbortSignal): Promise<void> {
   const stop = () => void client.actions.detach({ operationId }).catch(notifyError)
   if (signal.aborted) stop()

@@ -1,4 +1,4 @@
-// Only an admin can configure an always-on host, and only from an instance that is not one itself.
+// Only admins can configure an always-on host. An always-on host cannot have an always-on host of its own.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'

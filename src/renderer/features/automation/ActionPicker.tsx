@@ -1,4 +1,4 @@
-// Chooses what a new rule, or a new action of a rule, does and to which service, node or stack.
+// A form for choosing a rule's action and its target service, node or stack.
 import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
@@ -16,9 +16,9 @@ import { ruleChoices, type RuleChoice } from './ruleChoices.ts'
 
 interface ActionPickerProps {
   readonly cluster: ClusterSnapshot
-  /** The label of the choice that is selected first. */
+  /** The label of the preselected action. */
   readonly initial?: string | undefined
-  /** Leaves out choices that need a trigger of their own. */
+  /** Hides "Scale by load", which cannot be added to an existing rule. */
   readonly isForExistingRule?: boolean
   /** Stacks that already have a rule for new commits. */
   readonly followedStacks?: readonly string[]

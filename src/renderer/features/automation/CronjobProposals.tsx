@@ -1,4 +1,4 @@
-// Offers rules for services that have the labels of swarm-cronjob.
+// Suggests automation rules for services that have swarm-cronjob labels.
 import { Button, Checkbox } from '@mantine/core'
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -18,7 +18,7 @@ import { localTimeZone } from './useTrigger.ts'
 import { describeTrigger } from './ruleLabels.ts'
 import classes from './Automation.module.css'
 
-/** Changes when the proposals may have changed. Empty if no service has the labels. */
+/** A cache key that changes when the proposals need refetching. Empty if no service has swarm-cronjob labels. */
 function labelSignature({ services }: ClusterSnapshot): string {
   const labeled = services.filter(({ labels }) => 'swarm.cronjob.enable' in labels)
   if (labeled.length === 0) return ''
@@ -82,7 +82,7 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
   const [selected, setSelected] = useState(() =>
     proposals.flatMap(({ service, rule }) => (rule === null ? [] : service)),
   )
-  // After a failure, a second try must not create these again.
+  // Services whose rule has been created. A retry after a failure skips them.
   const [created, setCreated] = useState<readonly string[]>([])
   const pending = proposals.filter(({ service }) => selected.includes(service) && !created.includes(service))
   const create = useMutation({

@@ -1,4 +1,4 @@
-// The rule editor. Its draft is sent in one request on Save, and survives the dialogs of its actions.
+// The rule editor. Changes stay in a local draft, even while an action's dialog is open, until the user saves.
 import { ActionIcon, Button, Input, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useWindowEvent } from '@mantine/hooks'
 import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
@@ -31,7 +31,7 @@ import { useTriggerKinds, TriggerFields } from './TriggerFields.tsx'
 import classes from './Automation.module.css'
 import dialog from '../../ui/DialogForm.module.css'
 
-/** A saved rule, or the start of a new one. */
+/** A saved rule, or the initial values of a new rule. */
 export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
   Partial<Pick<AutomationState, 'id' | 'when' | 'overlap' | 'nextAt'>>
 
@@ -53,7 +53,7 @@ const OVERLAPS = [
   { value: 'wait', label: 'Run as soon as it has finished' },
 ] as const
 
-/** Triggers that work with exactly one action of one kind. */
+/** Triggers that are only valid for a rule with a single action of the given `kind`. */
 const SPECIAL_TRIGGERS = [
   {
     value: 'load',
@@ -108,7 +108,7 @@ export function EditRule({ rule, cluster, control }: EditRuleProps) {
         await client.automation.add({ ...draft, connectionId, on: true })
         return
       }
-      // Unchanged fields are left out, so that what changed elsewhere in the meantime is kept.
+      // Send only the changed fields, to avoid overwriting concurrent edits.
       const to = {
         ...(name !== rule.name && { name }),
         ...(!isSame(when, rule.when) && { when }),
@@ -141,7 +141,7 @@ export function EditRule({ rule, cluster, control }: EditRuleProps) {
     formRef.current?.querySelector<HTMLElement>(focusNext.current)?.focus()
     focusNext.current = null
   })
-  // The schedule is parsed after a pause in typing. A submit before that waits for the result.
+  // Schedule parsing is debounced. If the user submits before it finishes, submit again once it has.
   const isParsing = trigger === 'schedule' && triggerState.when === null && triggerState.error === null
   const submitsWhenParsed = useRef(false)
   useEffect(() => {
@@ -394,7 +394,7 @@ interface StepDialogProps {
   readonly onCancel: () => void
 }
 
-/** A modal moves the focus only when it opens. This does the same for content that replaces other content. */
+/** Focuses the `data-autofocus` element on mount. A modal does this when it opens, but not when its content changes. */
 export function Autofocus({ children }: { readonly children: ReactNode }) {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => ref.current?.querySelector<HTMLElement>('[data-autofocus]')?.focus(), [])
@@ -403,10 +403,10 @@ export function Autofocus({ children }: { readonly children: ReactNode }) {
 
 const ignore = (): void => {}
 
-/** The action's own dialog, which returns the changed actions instead of running them. */
+/** Reuses an action's regular dialog to edit a step. The dialog returns the actions instead of running them. */
 function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDialogProps) {
   const connectionId = cluster.connection.id
-  // An image rule that follows its service ignores the stored image, so the dialog shows the current one.
+  // With `newest` set, the action ignores its stored image, so show the service's current image instead.
   const [first = step.template, ...others] = step.actions.map((action) => {
     if (action.kind !== 'service.image' || action.newest === undefined) return action
     const current = cluster.services.find(({ name }) => name === action.service)
@@ -420,7 +420,7 @@ function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDia
           selection={{ kind: 'sources', sources: first.sources }}
           control={{ close: onCancel, setTitle: ignore, setLocked: ignore }}
           editing={{
-            // A rule that is not saved yet owns no backups, and no saved rule has this id.
+            // An unsaved rule has no backups yet, so use a placeholder id that matches no saved rule.
             rule: { id: rule.id ?? 'new', nextAt: rule.nextAt ?? null },
             action: first,
             stacks: stacksOf(cluster),

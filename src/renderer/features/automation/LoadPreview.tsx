@@ -1,4 +1,4 @@
-// Charts the past load and the replicas that the rule being edited would have run.
+// Charts a service's past load, and the replica counts that the autoscaling rule would have chosen.
 import { SegmentedControl } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'

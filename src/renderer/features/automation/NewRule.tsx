@@ -1,4 +1,5 @@
-// A new rule starts with what it does. It continues in the action's own dialog if that has fields or a preview, or else in the rule editor.
+// The New rule dialog. After the user picks an action, service and backup actions open their own dialog, and
+// all other actions open the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
@@ -12,7 +13,7 @@ import { InitialTrigger } from './useTrigger.ts'
 
 interface NewRuleProps {
   readonly cluster: ClusterSnapshot
-  /** The label of the choice that is selected first. */
+  /** The label of the preselected action. */
   readonly initial?: string
   readonly followedStacks?: readonly string[]
 }

@@ -39,7 +39,7 @@ export function RuleHostStatus({
           {alwaysOn?.reachable === true && (
             <>
               {' '}
-              Rules on <b>{alwaysOn.name}</b> do not depend on it.
+              Rules on <b>{alwaysOn.name}</b> keep running when this computer is off.
             </>
           )}
           {alwaysOn?.reachable === false && (

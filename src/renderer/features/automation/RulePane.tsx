@@ -97,7 +97,7 @@ function describeFirstRun({ on, when, nextAt }: RuleRow): string {
   if (!on) return 'The rule is off.'
   if (when.kind === 'alert') return 'The rule runs when its alert fires.'
   if (when.kind === 'commit') return 'The rule runs on the next commit that changes the stack.'
-  if (when.kind === 'load') return 'The rule runs when the load needs more or fewer replicas.'
+  if (when.kind === 'load') return 'The rule runs when a change in load requires more or fewer replicas.'
   return nextAt === null ? '' : `The first run is on ${formatDay(nextAt, when.timeZone)} (${when.timeZone}).`
 }
 

@@ -52,7 +52,7 @@ export function titleOf({ template, actions }: RuleStep, { services }: ClusterSn
   )
 }
 
-/** Null if the action has no dialog for its settings. */
+/** Summarizes the settings that are edited in the action's dialog. Returns null if there is no such dialog. */
 export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.scale') return `To ${formatPlural(action.replicas, 'replica')}`
   if (action.kind === 'service.image')
@@ -70,7 +70,7 @@ interface StepFieldsProps {
   readonly step: RuleStep
   readonly cluster: ClusterSnapshot
   readonly errors: FieldErrors
-  /** The load sets the replicas, and the rule scales one service. */
+  /** True for an autoscaling rule, which has a single service and no fixed replica count. */
   readonly isByLoad: boolean
   readonly onChange: (step: RuleStep) => void
   readonly onOpenDialog: () => void
@@ -106,7 +106,7 @@ interface Option {
   readonly label: string
 }
 
-/** A rule may name a node by its host name, or something that no longer exists. Both must stay selectable. */
+/** Adds selected values that are missing from the options, such as a node's hostname or a deleted service. */
 function withSelected(options: readonly Option[], selected: readonly string[]): Option[] {
   const known = new Set(options.map(({ value }) => value))
   const others = selected.filter((value) => !known.has(value))
@@ -226,7 +226,12 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
       <>
         {text('name', 'Volume or database', action.name)}
         {text('destination', 'Destination', action.destination)}
-        {text('copy', 'Backup', action.copy, 'Enter newest, or the path of a backup’s manifest.')}
+        {text(
+          'copy',
+          'Backup',
+          action.copy,
+          'Enter “newest” for the most recent backup, or the path of a backup manifest.',
+        )}
       </>
     )
   if (action.kind === 'node.availability')

@@ -150,8 +150,8 @@ function LoadFields({ trigger: { values, change, when }, scaleTarget }: TriggerF
       {number('min', 'Min replicas')}
       {number('max', 'Max replicas')}
       <p>
-        The target is a percentage of a task’s limit, or of its node if it has no limit. The service scales up
-        immediately, and scales down after the load has stayed low for 5 minutes.
+        The target is a percentage of a task’s limit, or of the node’s capacity if there is no limit. The
+        service scales up immediately, and scales down after the load has stayed low for 5 minutes.
       </p>
       {scaleTarget && when?.kind === 'load' && <LoadPreview {...scaleTarget} when={when} />}
     </div>

@@ -1,4 +1,4 @@
-// Everything that a rule can do, with the action that each choice starts from.
+// The actions that a rule can run, each with its default settings.
 import { mayAct } from '../../../shared/access/access.ts'
 import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '../../../shared/actions/exec.ts'
 import { allNodes, freeSpace } from '../../../shared/actions/images.ts'
@@ -15,14 +15,14 @@ interface Option {
 export interface RuleChoice {
   readonly group: 'Services' | 'Stacks and data' | 'Nodes' | 'Cluster'
   readonly label: string
-  /** The default is a schedule. */
+  /** The preselected trigger. Defaults to a schedule. */
   readonly trigger?: 'load' | 'commit'
   readonly targets?: {
     readonly label: string
     readonly options: readonly Option[]
     readonly whenEmpty: string
   }
-  /** Fields without a default are empty, so the action may still be invalid. */
+  /** Creates the initial action. It may be invalid until the user fills in the required fields. */
   readonly create: (target: string) => Action
   /** The name of a new rule. The default is the label. */
   readonly name?: (targetLabel: string) => string

@@ -30,7 +30,7 @@ export const ruleFacets: readonly Facet<RuleRow>[] = [
   { id: 'kind', label: 'Kind', kind: 'menu', of: ({ when }) => TRIGGER_LABELS[when.kind] },
 ]
 
-/** For triggers that have no scheduled time. */
+/** Text of the "Next run" column for triggers that have no scheduled time. */
 const NEXT_RUN_LABELS = {
   alert: 'on the next alert',
   commit: 'on the next commit',

@@ -28,7 +28,7 @@ const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
   tokenExpired: TAKE_OVER,
 }
 
-/** The second line of a rule's row. */
+/** Returns the warning or error to show below a rule's table row, if any. */
 export function reasonOf(rule: AutomationState): RowReason | null {
   const { on, last, problem, connectionId } = rule
   if (problem !== null && (isOrphanedRule(rule) || (on && last?.outcome !== 'failed')))

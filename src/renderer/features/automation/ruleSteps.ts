@@ -7,7 +7,7 @@ import { validateAction } from '../actions/validateAction.ts'
 
 export interface RuleStep {
   readonly key: number
-  /** Holds the settings, even while no service or node is selected. */
+  /** The settings that the step's actions share. Preserved even if no service or node is selected. */
   readonly template: Action
   /** May be invalid while the user types. */
   readonly actions: readonly Action[]
@@ -18,7 +18,7 @@ let lastKey = 0
 /** Fields that describe one service or node, and must not be copied to another. */
 const TARGET_FIELDS = new Set(['service', 'node', 'from', 'together', 'except', 'lastImage'])
 
-/** The service or node of an action that has exactly one. */
+/** Returns the service or node that an action targets, or null if it has no single target. */
 export const targetOfAction = (action: Action): string | null =>
   'service' in action
     ? action.service
@@ -26,7 +26,7 @@ export const targetOfAction = (action: Action): string | null =>
       ? action.node
       : null
 
-/** A fixed image belongs to one service. */
+/** Whether a step can have several targets. Setting an exact image is limited to one service. */
 export const allowsManyTargets = (action: Action): boolean =>
   targetOfAction(action) !== null && (action.kind !== 'service.image' || action.newest !== undefined)
 
@@ -70,7 +70,7 @@ export function withTargets(
   }
   const actions = targets.map((target) => {
     const action = step.actions.find((each) => targetOfAction(each) === target) ?? create(target)
-    // No task may move to a node that the same step drains next.
+    // List the other nodes being drained, so that tasks are not moved to them.
     return action.kind === 'node.drain'
       ? { ...action, together: targets.filter((each) => each !== target) }
       : action
@@ -85,7 +85,7 @@ export const withSettings = (step: RuleStep, change: Readonly<Record<string, unk
   actions: step.actions.map((action) => ({ ...action, ...change })),
 })
 
-/** Takes the result of an action's dialog. A dialog that edits one action changes the settings of the whole step. */
+/** Applies the actions edited in a dialog. If the dialog returns only one, its settings apply to all targets. */
 export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep[] {
   const [first] = edited
   const actions =
@@ -95,7 +95,7 @@ export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep
   return toSteps(actions).map((each, index) => (index === 0 ? { ...each, key: step.key } : each))
 }
 
-/** `target` is the step's list of services or nodes. */
+/** Validates a step. The error key `target` refers to the field that lists its services or nodes. */
 export function errorsOf({ template, actions }: RuleStep): FieldErrors {
   if (actions.length === 0) return { target: `Choose a ${'service' in template ? 'service' : 'node'}.` }
   if ('nodes' in template && template.nodes.length === 0) return { nodes: 'Choose a node.' }

@@ -10,7 +10,7 @@ import { errorData } from '../../api/followStream.ts'
 import { withoutFrom } from '../actions/withoutFrom.ts'
 import { useTrigger, type TriggerState } from './useTrigger.ts'
 
-/** Set by the rule editor: an action's dialog then returns its actions instead of running them or creating a rule. */
+/** Provided by the rule editor. If set, action dialogs pass their actions to this callback instead of running them. */
 export const ApplyToRule = createContext<((actions: readonly Action[]) => void) | null>(null)
 
 /** Replaces the name that an action's dialog proposes for a new rule. */
@@ -19,7 +19,7 @@ export const RuleName = createContext<string | null>(null)
 export interface SaveAsRule {
   /** Whether the dialog edits the actions of a rule. */
   readonly isEditing: boolean
-  /** Replaces the name that the dialog proposes. */
+  /** Overrides the default name of the new rule. */
   readonly ruleName: string | null
   readonly trigger: TriggerState
   readonly busy: boolean
@@ -51,7 +51,7 @@ export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAs
     busy: add.isPending,
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
-      // Drop the expected current values, because they may have changed by the time the rule runs.
+      // Drop the `from` preconditions, because they may be outdated by the time the rule runs.
       const ruleActions = withoutFrom(actions).map((each) => action.parse(each))
       if (apply !== null) return apply(ruleActions)
       const { when } = trigger
@@ -61,7 +61,7 @@ export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAs
       const title = isByLoad
         ? `Scale ${first.service} between ${when.min} and ${when.max}`
         : (ruleName ?? name)
-      // Wait rather than skip, so that every alert is handled.
+      // If an alert fires during a run, queue another run so that every alert is handled.
       const overlap = when.kind === 'alert' ? 'wait' : 'skip'
       add.mutate({ connectionId, name: title, on: true, when, actions: ruleActions, overlap })
     },

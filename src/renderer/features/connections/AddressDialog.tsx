@@ -80,7 +80,7 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
     form.set(keyPrompt.form)
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
-  /** Skipped if no swarm is saved yet. An address that is unreachable now can still be saved. */
+  /** Finds a saved connection to the same swarm. Connection errors are ignored, so that they do not block saving. */
   const findSavedSwarm = async (draft: ConnectionDraft): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null
     const found = testResult ?? (await client.connections.test(draft).catch(() => null))

@@ -37,7 +37,7 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   const [secretQueue, setSecretQueue] = useState<readonly string[]>([])
   const blocked = useGlobalRoleBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
-    // "Add Cluster" in the native menu also works while a dialog is open. That dialog stays, so its input is not lost.
+    // "Add Cluster" in the native menu can fire while a dialog is open. Ignore it then, to keep the user's input.
     const unlessBlocked = (next: OpenDialog) =>
       blocked === null
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))

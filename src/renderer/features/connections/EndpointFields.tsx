@@ -86,7 +86,7 @@ function LocalFields({ form, onChange, errors, secretKnown }: EndpointFieldsProp
 
 type SudoFieldProps = Pick<EndpointFieldsProps, 'form' | 'onChange' | 'secretKnown'>
 
-/** Needed only for tasks that require root: manager backups, firewall ports and the Docker service. */
+/** The sudo password is used only to back up managers, open firewall ports and control the Docker service. */
 function SudoField({ form, onChange, secretKnown }: SudoFieldProps) {
   const usesPassword = form.kind === 'ssh' && form.target.auth === 'password'
   return (

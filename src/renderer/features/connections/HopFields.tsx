@@ -11,10 +11,10 @@ export interface HopFieldsProps {
   readonly errors: FieldErrors
   /** Prefix of this hop's keys in `errors`, such as `target` or `jump.0`. */
   readonly path: string
-  /** Whether a secret is already saved. An empty field then keeps it. */
+  /** Whether a password or passphrase is already saved. If so, leaving the field empty keeps the saved value. */
   readonly secretKnown: boolean
   readonly autoFocus?: boolean
-  /** Set to false for credentials shared by several hosts. */
+  /** Set to false to hide the Host field, when several hosts share the credentials. */
   readonly withHost?: boolean
   /** Receives the jump hosts from a pasted ssh command. Omit if the form does not support them. */
   readonly onJump?: (jump: readonly HopForm[], hop: HopForm) => void
@@ -54,7 +54,7 @@ export function HopFields({
     const [, user, rest] = /^([^\s@:/\\]+)@(\S+)$/.exec(host) ?? []
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
-  /** Does not change the user on blur, because that can add or remove fields just as the user clicks. */
+  /** Never changes the username or jump hosts on blur, because that could shift the layout during a click. */
   const onHostBlur = () => {
     const parsed = expandHop(hop)
     if (parsed.hop !== hop && parsed.hop.user === hop.user && parsed.jump.length === 0) onChange(parsed.hop)

@@ -11,7 +11,7 @@ import classes from './HostKeyComparison.module.css'
 
 export interface KeyToCompare {
   readonly key: HostKeyDetails
-  /** The host's name, or the number of hosts behind it. Empty if the address is enough. */
+  /** Shown next to the address: the host's name or, for a jump host, how many hosts it leads to. May be empty. */
   readonly label: string
 }
 

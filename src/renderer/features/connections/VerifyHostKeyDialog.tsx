@@ -49,7 +49,7 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
       title={`Verify the host key of ${name}`}
       size={560}
       withCloseButton={false}
-      // It can open on top of another dialog.
+      // This dialog can open on top of another dialog.
       zIndex={300}
     >
       <DialogForm

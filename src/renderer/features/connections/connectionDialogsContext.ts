@@ -9,11 +9,11 @@ export interface ConnectionDialogActions {
   edit(connection: Connection, discovered?: DiscoveredEndpoint): void
   remove(connection: Connection): void
   verifyHostKey(connectionId: string): void
-  /** For servers that disconnect before the right private key is tried. */
+  /** Asks which private key to use. Needed if the server disconnects before the right key is tried. */
   promptForKey(connectionId: string): void
   /** Prompts for the missing password or passphrase. */
   promptForSecret(connectionId: string): void
-  /** Prompts for each connection in turn. */
+  /** Prompts for the missing secrets of these connections, one at a time. */
   promptForSecrets(connectionIds: readonly string[]): void
 }
 

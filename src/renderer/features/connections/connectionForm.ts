@@ -18,7 +18,7 @@ export interface HopForm {
   readonly user: string
   readonly auth: AuthKind
   readonly keyPath: string
-  /** The password or key passphrase. Empty keeps the saved one. */
+  /** The password or key passphrase. If empty, the saved secret is kept. */
   readonly secret: string
   /** React list key. */
   readonly key: string
@@ -30,7 +30,7 @@ export interface ConnectionForm {
   readonly kind: 'ssh' | 'local' | 'tls'
   readonly target: HopForm
   readonly jump: readonly HopForm[]
-  /** Needed only if it differs from the login password. Empty keeps the saved one. */
+  /** Needed only if it differs from the login password. If empty, the saved sudo password is kept. */
   readonly sudoPassword: string
   readonly remoteSocket: string
   readonly localSocket: string

@@ -6,9 +6,9 @@ export type Comparison =
   /** The text contains no fingerprint. */
   | { readonly outcome: 'unreadable' }
   | { readonly outcome: 'agrees' }
-  /** A different key of the same or an unstated type, which may indicate a man-in-the-middle attack. */
+  /** The fingerprint differs, and the key type is the same or unknown. May indicate a man-in-the-middle attack. */
   | { readonly outcome: 'differs'; readonly pasted: string }
-  /** A key of another type, which neither confirms nor contradicts this one. */
+  /** The pasted fingerprint is for another key type, so the two cannot be compared. */
   | { readonly outcome: 'otherKind'; readonly kind: string }
 
 /** Splits the 43 characters of a SHA256 fingerprint into groups of four for easier reading. */
@@ -50,7 +50,7 @@ export function compareFingerprint(fingerprint: string, algorithm: string, paste
 const stripFingerprint = (fingerprint: string): string =>
   fingerprint.replace(/^SHA256:/, '').replace(/=+$/, '')
 
-/** A fingerprint without its prefix, perhaps typed in groups as the dialog shows it. */
+/** Parses a fingerprint that has no `SHA256:` prefix. Spaces are ignored. */
 function parseBareFingerprint(line: string): string | undefined {
   const joined = line.replace(/\s+/g, '').replace(/=+$/, '')
   return /^[A-Za-z0-9+/]{43}$/.test(joined) ? joined : undefined

@@ -9,7 +9,7 @@ export const transportLabels: Readonly<Record<LinkVia, string>> = {
   demo: 'in the demo',
 }
 
-/** Fallbacks are unusual enough to be shown next to the address. */
+/** The UI shows these transports next to the address, because they are unusual. */
 const fallbackTransports: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
 
 /** Returns null for a regular transport. */

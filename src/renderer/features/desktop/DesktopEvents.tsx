@@ -55,8 +55,8 @@ export function DesktopEvents() {
 }
 
 /**
- * Electron focuses the menu bar when Alt is pressed and released on its own. It does not see the keys that the page handles, so
- * Alt+Left or Alt+B in a terminal would count as that if Alt is released first, and the next keys would be lost.
+ * Stops Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so it can
+ * mistake Alt+Left or Alt+B in a terminal for Alt alone. The menu bar would then swallow the next keystrokes.
  */
 function keepFocusAfterAltShortcuts(): () => void {
   const stop = new AbortController()

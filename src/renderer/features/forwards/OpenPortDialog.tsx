@@ -32,7 +32,7 @@ export function openPortDialog(options: OpenPortOptions): void {
   ))
 }
 
-/** A browser on this computer cannot reach a port on the always-on host's 127.0.0.1. */
+/** On the always-on host, asks the user to switch to this computer: a local browser cannot reach that host's 127.0.0.1. */
 function OnThisComputer(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()
   const show = useSwitchHost()

@@ -55,7 +55,7 @@ it('ignores drains that the user stopped, other nodes and backups', async () => 
     id: 'o3',
     action: { kind: 'swarm.backup', node: 'node3', consent: false },
   })
-  // Updates arrive in order, so once this one has appeared and disappeared, the earlier ones have been processed.
+  // Updates arrive in order. Once this marker operation has come and gone, all earlier updates have been processed.
   view.emitOperation({ ...interrupted, id: 'o4' })
   expect(await screen.findByText(/Swarmdeck quit/)).toBeVisible()
   view.emitOperation({ ...interrupted, id: 'o4', error: null })

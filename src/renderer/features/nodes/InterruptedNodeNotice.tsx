@@ -16,7 +16,7 @@ export interface InterruptedNodeNoticeProps {
   readonly node: SwarmNode
 }
 
-/** Covers operations that stop a node from accepting tasks. Others appear only in the operations list. */
+/** Returns null for operations other than drain and remove, which get no notice. */
 const activityOf = ({ action }: Operation): string | null => {
   if (action.kind === 'node.drain') return 'draining'
   return action.kind === 'node.remove' ? 'removing' : null

@@ -76,7 +76,7 @@ function Title({
   )
 }
 
-/** Marks the tab if a service would stay down or lose its data. */
+/** A warning icon for the tab, shown if losing this node would leave a service down or without its data. */
 export function FailureMark(props: Props) {
   const { data } = useNodeFailure(props)
   const isBad = data?.findings.some(({ tone }) => tone === 'bad') === true

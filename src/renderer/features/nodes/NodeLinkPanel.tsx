@@ -51,7 +51,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
   return (
     <section className={classes.section} aria-labelledby="node-link">
       <h2 id="node-link">Connection to this node</h2>
-      <p>Used for files, commands and certificates on this node.</p>
+      <p>Swarmdeck uses this connection to run commands and access files and certificates on the node.</p>
       <FactList facts={factsOf(link)} />
       <NodeAuthPrompt connectionId={connectionId} link={link} />
       {failure !== null && hasNoRoute && (

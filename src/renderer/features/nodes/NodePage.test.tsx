@@ -66,7 +66,7 @@ it('offers to remove the entry of a node that left', async () => {
   })
   expect(await screen.findByText(left.text)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Remove node4' })).toBeEnabled()
-  // Leaving the swarm stopped its containers.
+  // The node's containers stopped when it left the swarm.
   expect(await screen.findByText('No tasks are currently running.')).toBeVisible()
 })
 

@@ -64,7 +64,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
   const running = live.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((state) => state.health)
-  // If the node left the swarm, its containers were stopped at that point.
+  // A node that left the swarm is also reported as down, but its containers are known to have stopped.
   const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
   const all = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
   const possiblyRunning = isDown ? (all?.filter(mayStillRun) ?? null) : null

@@ -62,7 +62,7 @@ interface SectionProps {
   readonly node: SwarmNode
 }
 
-/** Measuring reads every volume, so it runs only on request. */
+/** Disk usage is measured only when the user asks, because measuring scans every volume. */
 function Disk({ node: { id } }: SectionProps) {
   const disk = useQuery({ ...nodeDiskQuery(useClient(), useCluster().connection.id, id), enabled: false })
   const { diskUsed = null, diskTotal = null } = useMetrics().nodes.get(id) ?? {}

@@ -1,4 +1,4 @@
-// The node's volume, network and log plugins. The managers know them, so no direct connection is needed.
+// Lists the node's volume, network and log plugins. The manager reports these, so no node connection is needed.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { FactList } from '../../ui/FactList.tsx'
 import { pluginFacts } from './machineFacts.ts'

@@ -75,7 +75,7 @@ export function NodesPage() {
   const { connection, nodes, tasksByNode, health } = useCluster()
   const settled = useThrottledMetrics()
   const { links } = useNodeLinks(connection.id)
-  // Hide the column if all connections work.
+  // Hide the Connection column if all node connections are healthy.
   const withLinks = [...(links?.values() ?? [])].some((link) => linkStatus(link.state).status !== 'ok')
   const columns = useMemo(
     () => nodeColumns(connection.id, settled).filter((column) => withLinks || column.id !== 'link'),

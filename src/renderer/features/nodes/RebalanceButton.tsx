@@ -8,9 +8,9 @@ import { ToolButton } from '../../ui/ToolButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 
-/** With more services, checking the balance on every change is too slow, so it is checked on click. */
+/** Above this many services, the balance is checked on click, because checking on every update is too slow. */
 const MAX_LIVE_CHECK_SERVICES = 500
-/** The action's limit. Services with the most tasks to move come first. */
+/** The most services that one rebalance action accepts. Services with the most tasks to move take priority. */
 const MAX_SERVICES_PER_ACTION = 500
 const balancedMessage = 'Already balanced'
 

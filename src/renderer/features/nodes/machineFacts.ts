@@ -10,9 +10,9 @@ export interface MachineFact {
   readonly isWarning: boolean
 }
 
-/** Images and logs need space. Below this, Docker soon fails in unexpected ways. */
+/** Warn if the free share of the disk is below this ratio. Docker fails unpredictably on a full disk. */
 const LOW_DISK_RATIO = 0.1
-/** Certificates and Raft tolerate little more skew than this. */
+/** Warn at this clock skew, because more can cause problems with certificates and Raft. */
 const MAX_CLOCK_SKEW_MS = 2000
 
 /** @param now milliseconds since the epoch */

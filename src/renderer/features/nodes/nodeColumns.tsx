@@ -46,7 +46,7 @@ export const nodeStatusOrder = [
 
 export const statusOfRow = ({ node, running }: NodeRow) => nodeStatus(node, running)
 
-/** @param settled the values by which the metric columns are sorted */
+/** @param sortMetrics the throttled values that the metric columns are sorted by */
 export function nodeColumns(connectionId: string, settled: ThrottledMetrics): readonly Column<NodeRow>[] {
   return [
     {
@@ -65,7 +65,7 @@ export function nodeColumns(connectionId: string, settled: ThrottledMetrics): re
       id: 'name',
       label: 'Name',
       width: 104,
-      // Adds some slack, because hostnames contain many digits, which are wide, and often differ only at the end.
+      // Add room to avoid truncation: digits are wide, and hostnames often differ only in their last characters.
       characters: ({ node }) => node.hostname.length + 2,
       hideable: false,
       sortBy: ({ node }) => node.hostname,

@@ -4,7 +4,7 @@ import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { formatPlural } from '../../ui/format.ts'
 
-/** Text for a node without tasks in the cluster state. A down node may still be running some. */
+/** The text to show if a node has no known tasks. A node that is down may still be running containers. */
 export const formatNoTasks = ({ state }: Pick<SwarmNode, 'state'>): string =>
   state === 'down' ? 'Tasks unknown' : 'No tasks'
 

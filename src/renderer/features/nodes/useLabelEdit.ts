@@ -5,14 +5,14 @@ import { includesEdit, labelsOf, pairsOf, sameLabels, type Labels } from './labe
 
 export interface LabelEdit {
   readonly pairs: readonly KeyValue[]
-  /** The labels when the edit started. Only the difference from them is the user's change. */
+  /** The labels when editing started. The user's changes are computed against this baseline. */
   readonly from: Labels
   readonly edited: boolean
   readonly change: (pairs: readonly KeyValue[]) => void
   readonly discard: () => void
 }
 
-/** @param live the current labels. The edit ends once they include it. */
+/** @param liveLabels the node's current labels. The draft is cleared once they contain the user's changes. */
 export function useLabelEdit(live: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
   const [seen, setSeen] = useState(live)

@@ -1,4 +1,4 @@
-// Lists who can use the browser host, and in which role. Non-admins see only themselves.
+// Lists the users and tokens that can access the web UI, with their roles. Non-admins see only themselves.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
@@ -155,7 +155,7 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
     onSuccess: onClose,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.people }),
   })
-  // The list may be 15 seconds old, and the token may have added a rule since.
+  // Refetch, because the cached list can be 15 seconds old and may miss rules that this token just created.
   const people = useQuery({ ...peopleQuery(client), refetchOnMount: 'always' })
   const { name, lastUsedAt, lastUsedFrom, rules } = people.data?.find(({ id }) => id === person.id) ?? person
   const { list } = useConnections()

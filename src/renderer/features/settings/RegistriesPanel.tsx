@@ -48,8 +48,8 @@ export function RegistriesPanel() {
       )}
       {logins.data?.length === 0 && (
         <p className={typography.muted}>
-          Log in to pull private images. Swarmdeck uses the credentials to look up images. So that every node
-          can pull, it also sends them with each stack deploy, and with a service if you select that option.
+          Log in to pull private images. Swarmdeck uses the credentials to look up images, and sends them with
+          every stack deploy so that all nodes can pull. For individual services, sending them is optional.
         </p>
       )}
       {(logins.data?.length ?? 0) > 0 && (
@@ -177,7 +177,7 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
         },
         {
           tone: 'ok',
-          text: 'Services that already have them keep them.',
+          text: 'Existing services keep their copy of the credentials.',
           detail: 'They keep pulling with these credentials until you update them with new ones.',
         },
       ]}
@@ -240,7 +240,7 @@ function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLogi
       />
       <Select
         label="Verify with"
-        description="This cluster logs in once to check that it can reach the registry, because it is the cluster that pulls the images."
+        description="The cluster pulls the images, so Swarmdeck tests the login from there."
         data={clusters.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}
       />

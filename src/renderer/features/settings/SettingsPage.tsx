@@ -81,7 +81,7 @@ function Appearance() {
       <div className={classes.row}>
         <div>
           Color scheme
-          <p>System follows this computer’s setting.</p>
+          <p>Choose System to match your operating system.</p>
         </div>
         <SegmentedControl
           aria-label="Color scheme"

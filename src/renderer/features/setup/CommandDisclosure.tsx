@@ -9,7 +9,7 @@ import classes from './Setup.module.css'
 export interface CommandDisclosureProps {
   readonly children: ReactNode
   readonly commands: readonly string[]
-  /** Names the commands for screen readers. */
+  /** Describes the commands in screen reader labels. */
   readonly subject: string
   /** Explains what the commands change and how to undo it. */
   readonly note?: string

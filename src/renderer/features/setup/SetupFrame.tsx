@@ -86,11 +86,11 @@ interface StepProps {
   readonly title: string
 }
 
-/** A hexagon that is checked for a finished step, solid for the current one and hollow for the next. */
+/** A step indicator. Its hexagon has a check mark when done, is filled when current, and is an outline otherwise. */
 function Step({ id, number, current, title }: StepProps) {
   const { setup } = useSetup()
   const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'
-  // Only link backward. Going forward must use the button, which also saves the typed addresses.
+  // Only earlier steps are links. To go forward, the user must click the button that saves the addresses.
   const canOpen = id === 'machines' && id !== current && pageOf(setup, id) === id
   const content = (
     <>

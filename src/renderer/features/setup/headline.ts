@@ -20,7 +20,7 @@ export function describeRequiredInput(
   const [key] = keys
   if (key !== undefined)
     return `Verify the host ${keys.length === 1 ? `key of ${key.label}` : `keys of ${keys.length} servers`}`
-  // A server can join without root access.
+  // Ignore sudo prompts, because a server can join without root access.
   const needed = prompts.filter(({ kind }) => kind !== 'sudo')
   const [prompt] = needed
   if (prompt === undefined) return null

@@ -4,7 +4,7 @@ import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/set
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 
-/** Falls back to the recommended role. */
+/** Returns a server's role and advertise address. Defaults to the recommended role. */
 export const planOf = ({ choices, recommendation }: Setup, id: string): MachinePlan =>
   choices.plans[id] ?? {
     role: recommendation.managers.includes(id) ? 'manager' : 'worker',
@@ -15,7 +15,7 @@ export const planOf = ({ choices, recommendation }: Setup, id: string): MachineP
 export const managersOf = (setup: Setup): readonly string[] =>
   setup.choices.machines.flatMap(({ id }) => (planOf(setup, id).role === 'manager' ? [id] : []))
 
-/** Saves the role of every server, so that the others do not change along with the recommendation. */
+/** Updates one server's plan. Also saves the other servers' roles, so that a new recommendation cannot change them. */
 export function withPlan(setup: Setup, id: string, patch: Partial<MachinePlan>): Pick<SetupChoices, 'plans'> {
   const plans = Object.fromEntries(setup.choices.machines.map((each) => [each.id, planOf(setup, each.id)]))
   return { plans: { ...plans, [id]: { ...planOf(setup, id), ...patch } } }

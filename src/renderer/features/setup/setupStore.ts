@@ -17,7 +17,7 @@ export interface SetupStoreState {
   /** Set if loading failed. */
   readonly error: AppErrorData | null
   readonly saving: 'saved' | 'saving' | 'refused'
-  /** After a failed save, the change stays visible and is sent again with the next one. */
+  /** The last save error. The unsaved change stays visible and is retried with the next change. */
   readonly saveError: AppErrorData | null
 }
 

@@ -40,7 +40,7 @@ export function ConnectNodesButton({
   )
 }
 
-/** Shown if ready nodes have no metrics, usually for lack of a trusted host key or credentials. Ignores down nodes. */
+/** A button shown if any ready node has no metrics, usually because its host key or credentials are missing. */
 export function ConnectMissingNodes({
   connectionId,
   size,

@@ -89,7 +89,7 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
   return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
 }
 
-/** Keeps the cluster's user but defaults to a password, because the cluster's credentials were rejected. */
+/** Suggests the cluster connection's username with password authentication, since its credentials were rejected. */
 export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }

@@ -63,7 +63,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   const unlisted = all.filter((link) => !isReady(link) && !listed.has(link.nodeId))
   if (unlisted.length > 0) setListed(new Set([...listed, ...unlisted.map(({ nodeId }) => nodeId)]))
 
-  // Test untested nodes and nodes that need input, once each. Rejected logins are never retried automatically.
+  // Run one connection test for each node that is untested or needs input. Never retry a rejected login.
   const testedIds = useRef(new Set<string>())
   useEffect(() => {
     for (const { nodeId, state } of links?.values() ?? []) {
@@ -91,7 +91,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   const getNodeLogin = (row: ConnectRow): HopForm =>
     nodeLogins.get(row.link.nodeId) ?? nodeLogin(row, defaultLogin(connection))
 
-  /** Flags invalid fields and returns null if there are any. */
+  /** Builds the request for each node. If any field is invalid, shows the errors and returns null. */
   const prepareRequests = ():
     readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
     const fieldErrors: Record<string, FieldErrors> = {}

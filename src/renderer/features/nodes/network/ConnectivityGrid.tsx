@@ -210,7 +210,7 @@ const arrows: Readonly<Record<string, readonly [number, number]>> = {
   ArrowDown: [1, 0],
 }
 
-/** Skips the diagonal. Returns null at the edge. */
+/** Finds the next cell in a direction, skipping the diagonal. Returns null at the edge of the grid. */
 function findNeighbor(
   ids: readonly string[],
   pair: string,

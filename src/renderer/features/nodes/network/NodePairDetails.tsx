@@ -136,7 +136,7 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   const connectionId = useConnectionId()
   const blocked = useBlocked()
   const { keep } = remedy
-  // Off by default if it would install a package.
+  // Persist the firewall rule by default, unless that requires installing a package.
   const [isPersistent, setPersistent] = useState(
     keep !== undefined && keep.length > 0 && !keep.join().includes('install'),
   )

@@ -10,7 +10,7 @@ import {
 import { formatCount, formatList } from '../../../ui/format.ts'
 import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 
-/** In the order of a cell's squares. */
+/** The tested ports, in the order in which each matrix cell displays them. */
 export const ports: readonly {
   readonly port: ReachPort
   readonly label: string
@@ -93,7 +93,7 @@ function textOf(state: CellState, blocked: readonly BrokenRoute[], latency: numb
 
 export interface TestSummary {
   readonly lead: string
-  /** The first few broken directions. */
+  /** The first few routes that failed the test. */
   readonly broken: readonly BrokenRoute[]
   readonly rest: string
 }

@@ -1,4 +1,4 @@
-// A finding that the run does not fix, with manual remedies. Connectivity findings can be overridden.
+// Shows a problem that setup cannot fix automatically, with manual fixes. Connectivity problems can be ignored.
 import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'

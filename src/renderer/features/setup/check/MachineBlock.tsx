@@ -181,7 +181,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
 const isCoveredByPrompt = ({ kind }: SecretPrompt, code: string): boolean =>
   kind === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
 
-/** A summary that expands to the full list. */
+/** Summarizes the checks that passed. Expands to the full list. */
 function PassedChecks({ state }: { readonly state: ReturnType<typeof machineState> }) {
   const [isOpen, setOpen] = useState(false)
   const summary = summarizePassed(state)

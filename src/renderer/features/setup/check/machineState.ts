@@ -1,10 +1,10 @@
-// Groups a server's findings into passed, fixed by the run, and left to the user.
+// Groups a server's check results into passed checks, problems that setup fixes, and problems to fix manually.
 import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
 
-/** The user's selection overrides the default. */
+/** Whether a fix is selected. The user's choice overrides the default. */
 export const isChosen = ({ choices }: Setup, { id, chosen }: Repair): boolean => choices.repairs[id] ?? chosen
 
-/** The format of the entries in `choices.accepted`. */
+/** Builds the key under which `choices.accepted` stores an ignored problem. */
 export const acceptKey = (machineId: string, about: Finding['about']): string => `${machineId}/${about}`
 
 /** The repair may run on a different server than the one with the finding. */
@@ -17,7 +17,7 @@ export interface MachineState {
   readonly isChecking: boolean
   /** Includes fixes that let other servers reach this one. */
   readonly repairs: readonly Repair[]
-  /** Problems that the run does not fix. */
+  /** Problems that setup cannot fix automatically. */
   readonly open: readonly Finding[]
   /** Connectivity problems that are fixed on the other server. */
   readonly fixedOnPeer: readonly Finding[]

@@ -29,7 +29,7 @@ const accepted = z.object({ accepts: z.array(z.string()) })
 const sudo = z.object({ sudo: z.enum(['missing', 'refused']) })
 const isWrong = ({ details }: AppErrorData): boolean => details?.['wrong'] === true
 
-/** Returns null if no secret would help. */
+/** Returns the prompt to show for a server, or null if entering a secret would not fix its error. */
 export function findSecretPrompt(setup: Setup, machine: SetupMachine): SecretPrompt | null {
   const errors = (setup.checks.find((each) => each.machineId === machine.id)?.findings ?? []).flatMap(
     ({ error }) => (error === null ? [] : [error]),
@@ -85,7 +85,7 @@ function promptForError(
       if (auth?.kind === 'password')
         return { ...defaults, kind: 'password', rejection: `${defaults.target} did not accept the password.` }
       const methods = accepted.safeParse(error.details).data?.accepts ?? []
-      // The key was accepted but the answer was wrong. The next attempt prompts again.
+      // The SSH key was accepted but the interactive response was wrong. The next login attempt prompts again.
       if (
         auth?.kind === 'interactive' ||
         (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive')
@@ -134,7 +134,7 @@ export const similarPrompts = (
   prompt.kind === 'code' ? [prompt] : prompts.filter((each) => each.kind === prompt.kind)
 
 export interface SecretSubmission {
-  /** Logins that switch to a password. The password is sent with them and is never returned. */
+  /** Updates that switch logins to password authentication. They include the password, which the API never returns. */
   readonly choices: Partial<SetupChoices> | null
   /** A null `machineId` means the shared login. */
   readonly secrets: readonly { readonly machineId: string | null; readonly hop: number }[]
@@ -147,7 +147,7 @@ export function toSubmission(
 ): SecretSubmission {
   const ids = new Set(prompts.map((each) => each.machineId))
   const sharing = choices.machines.filter(({ way }) => way.kind === 'shared')
-  // Change the shared password only if every server that uses it is prompting, since it may work for the others.
+  // Replace the shared password only if all servers that use it need a new one. Otherwise it may still be valid.
   const isShared = sharing.length > 1 && sharing.every(({ id }) => ids.has(id))
   const changed = prompts.filter((each) => each.changesLogin)
   const secrets = prompts.flatMap((prompt) => {

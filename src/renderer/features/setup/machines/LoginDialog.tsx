@@ -33,9 +33,9 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
       form.setErrors({ 'target.host': 'That server is already in the list.' })
       return
     }
-    // Passwords are sent with the change and are never returned.
+    // The update includes any passwords. The API stores them but never returns them.
     change(({ choices }) => withOwnLogin(choices, machine.id, own))
-    // The fields of this error are those of the whole setup, so it is shown as a notice.
+    // Show save errors as a notice, because their field paths refer to the whole setup and not to this form.
     await waitForSave().then(onClose, (error: unknown) => form.setFailure(errorData(error)))
   }
   const switchToSharedLogin = () => {

@@ -163,7 +163,7 @@ function readShared({ login, jump }: SharedLoginForm, current: SharedLogin): Val
   }
 }
 
-/** Hop 0 is the server itself. */
+/** Returns the entered passwords and passphrases by hop. Hop 0 is the server; jump hosts start at 1. */
 const typedSecrets = ({ login, jump }: SharedLoginForm) =>
   [login, ...jump].flatMap(({ secret, auth }, hop) =>
     secret !== '' && (auth === 'password' || auth === 'key') ? [{ hop, secret }] : [],

@@ -45,8 +45,8 @@ export function withConfiguredUsers(
 }
 
 /**
- * A server uses the shared login unless its line specifies another. If the first servers all specify the same
- * user, that user becomes the shared one.
+ * A server uses the shared login unless its line specifies different settings. If the list is empty and all
+ * new servers specify the same username, that name becomes the shared login's user.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const logins = new Set(hosts.map((each) => each.user))

@@ -1,4 +1,4 @@
-// Adds typed servers to the setup, each with the user that ssh would use.
+// Adds the entered servers to the setup. Missing usernames are looked up in ~/.ssh/config.
 import { useCallback } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import type { ParsedHost } from '../parseHosts.ts'
