@@ -97,9 +97,9 @@ async function measure(methods: readonly Method[], rounds: number): Promise<stri
       const { folder } = result.method
       rmSync(folder, { recursive: true, force: true })
       mkdirSync(folder, { recursive: true })
-      const before = process.memoryUsage.rss()
+      const initialRss = process.memoryUsage.rss()
       const sampler = setInterval(() => {
-        result.memory = Math.max(result.memory, process.memoryUsage.rss() - before)
+        result.memory = Math.max(result.memory, process.memoryUsage.rss() - initialRss)
       }, 50)
       const start = performance.now()
       await result.method.backUp().finally(() => clearInterval(sampler))

@@ -14,7 +14,7 @@ import { createClient } from '../src/shared/rpc/client.ts'
 import { computeStats, formatTable, type Stats } from './helpers/stats.ts'
 import { findLab } from './helpers/findLab.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
-import { openPage, recordTasks } from './helpers/page.ts'
+import { openPage, recordTasks } from './helpers/pageTracing.ts'
 
 const HISTORY_LINES = 200_000
 const LINES_PER_SECOND = 10_000

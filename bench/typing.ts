@@ -12,7 +12,7 @@ import { contract, type Client } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
 import { computeStats, formatTable, type Stats } from './helpers/stats.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
-import { openPage, recordTasks } from './helpers/page.ts'
+import { openPage, recordTasks } from './helpers/pageTracing.ts'
 
 const FILE_SIZES_BYTES = [10_000, 990_000]
 const KEY_INTERVAL_MS = 120

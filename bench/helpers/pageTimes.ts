@@ -184,14 +184,14 @@ async function measureStep(page: Page, { act, watched }: Step): Promise<number> 
       [...document.querySelectorAll(selector)]
         .map((each) => (attribute === undefined ? each.textContent : each.getAttribute(attribute)))
         .join()
-    const before = readContent()
+    const initialContent = readContent()
     let startedAt: number | null = null
     for (const kind of ['click', 'keydown'] as const)
       addEventListener(kind, (event) => (startedAt = event.timeStamp), { capture: true, once: true })
     const done = new Promise<number>((resolve) => {
       const check = (): void => {
         const now = readContent()
-        if (startedAt === null || now === '' || now === before) {
+        if (startedAt === null || now === '' || now === initialContent) {
           requestAnimationFrame(check)
           return
         }

@@ -1,6 +1,6 @@
 // The always-on host: connecting to it, moving a cluster to it, and reconnecting after an outage.
 import { join } from 'node:path'
-import { killService, removeService, startService } from '../../src/testing/lab/labService.ts'
+import { killService, removeService, startService } from '../../src/testing/lab/fakeSystemdService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { AddressDialog } from '../pages/addressDialog.ts'
 import { HostKeyDialog } from '../pages/hostKeyDialog.ts'

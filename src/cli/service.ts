@@ -267,8 +267,8 @@ async function printAccessInstructions({ port, user }: { port: number; user: str
   console.log(`Swarmdeck is running at ${address}${token} and will start automatically at boot.`)
   if (token === '') console.log(`Its token is in ${tokenFile}.`)
   const login = process.env['SUDO_USER'] ?? userInfo().username
-  const here = { user: login, env: process.env, platform: process.platform, name: hostname() }
-  const forward = forwardCommand(new URL(address), here)
+  const localMachine = { user: login, env: process.env, platform: process.platform, name: hostname() }
+  const forward = forwardCommand(new URL(address), localMachine)
   if (forward !== null) console.log(`To open it from your own computer, run this there first:\n  ${forward}`)
   const key = spawnSync('sh', ['-c', `cat ~${user}/.ssh/id_ed25519.pub`], { encoding: 'utf8' }).stdout.trim()
   if (key !== '')
@@ -295,25 +295,25 @@ function status(): number {
     ['show', 'swarmdeck.service', '-p', 'LoadState,ActiveState,SubState,ActiveEnterTimestamp,ExecStart'],
     { encoding: 'utf8' },
   )
-  const facts = new Map(
+  const properties = new Map(
     stdout.split('\n').map((line) => {
-      const at = line.indexOf('=')
-      return [line.slice(0, at), line.slice(at + 1)]
+      const index = line.indexOf('=')
+      return [line.slice(0, index), line.slice(index + 1)]
     }),
   )
-  if (facts.get('LoadState') !== 'loaded') {
+  if (properties.get('LoadState') !== 'loaded') {
     console.log('Swarmdeck is not installed as a service here. Run: swarmdeck service install')
     return 3
   }
-  const port = /--port (\d+)/.exec(facts.get('ExecStart') ?? '')?.[1] ?? ''
-  if (facts.get('ActiveState') === 'active') {
+  const port = /--port (\d+)/.exec(properties.get('ExecStart') ?? '')?.[1] ?? ''
+  if (properties.get('ActiveState') === 'active') {
     console.log(
-      `Swarmdeck has been running at http://127.0.0.1:${port}/ since ${facts.get('ActiveEnterTimestamp') ?? ''}.`,
+      `Swarmdeck has been running at http://127.0.0.1:${port}/ since ${properties.get('ActiveEnterTimestamp') ?? ''}.`,
     )
     return 0
   }
   console.log(
-    `Swarmdeck is not running (${facts.get('ActiveState') ?? ''}, ${facts.get('SubState') ?? ''}). See: journalctl -u swarmdeck`,
+    `Swarmdeck is not running (${properties.get('ActiveState') ?? ''}, ${properties.get('SubState') ?? ''}). See: journalctl -u swarmdeck`,
   )
   return 3
 }

@@ -23,10 +23,10 @@ export class Clock {
   }
 
   /** RFC 3339 with nanoseconds, in Docker's format. The last six digits only make timestamps unique. */
-  stamp(at: number = this.#now): string {
+  stamp(timeMs: number = this.#now): string {
     this.#order += 1
     const nanos = String((this.#order * 7919) % 1_000_000).padStart(6, '0')
-    return new Date(at).toISOString().replace('Z', `${nanos}Z`)
+    return new Date(timeMs).toISOString().replace('Z', `${nanos}Z`)
   }
 
   /** Runs once, `ms` of simulated time from now. */
@@ -61,30 +61,30 @@ function before(left: Alarm, right: Alarm): boolean {
 
 function push(heap: Alarm[], alarm: Alarm): void {
   heap.push(alarm)
-  let at = heap.length - 1
-  while (at > 0) {
-    const parentAt = (at - 1) >> 1
+  let timeMs = heap.length - 1
+  while (timeMs > 0) {
+    const parentAt = (timeMs - 1) >> 1
     const parent = heap[parentAt]
     if (!parent || before(parent, alarm)) break
-    heap[at] = parent
-    at = parentAt
+    heap[timeMs] = parent
+    timeMs = parentAt
   }
-  heap[at] = alarm
+  heap[timeMs] = alarm
 }
 
 function pop(heap: Alarm[]): void {
   const last = heap.pop()
   if (!last || heap.length === 0) return
-  let at = 0
+  let timeMs = 0
   for (;;) {
-    const leftAt = at * 2 + 1
+    const leftAt = timeMs * 2 + 1
     const left = heap[leftAt]
     const right = heap[leftAt + 1]
     if (!left) break
     const [child, childAt] = right && before(right, left) ? [right, leftAt + 1] : [left, leftAt]
     if (before(last, child)) break
-    heap[at] = child
-    at = childAt
+    heap[timeMs] = child
+    timeMs = childAt
   }
-  heap[at] = last
+  heap[timeMs] = last
 }

@@ -2,7 +2,7 @@
 import { AppError } from '../shared/errors.ts'
 import { digestOf } from './random.ts'
 
-const newer: Readonly<Record<string, readonly string[]>> = {
+const newerTagsByImage: Readonly<Record<string, readonly string[]>> = {
   'library/traefik': ['v3.2.1', 'v3.2.3', 'v3.3.0'],
   'library/postgres': ['15.8-alpine', '16.4-alpine', '16.6-alpine', '17.2-alpine'],
   'library/redis': ['7.4-alpine', '8.0-alpine'],
@@ -18,7 +18,7 @@ const newer: Readonly<Record<string, readonly string[]>> = {
 
 /** Returns null for private images, which require credentials. */
 export const demoTags = (path: string): readonly string[] | null =>
-  path.startsWith('ops/') ? null : (newer[path] ?? [])
+  path.startsWith('ops/') ? null : (newerTagsByImage[path] ?? [])
 
 export const demoDigest = (reference: string): string => digestOf(reference)
 

@@ -3,7 +3,7 @@ import { serviceSpec } from './objects.ts'
 import type { DemoService, ServiceSpec } from './objects.ts'
 import type { Simulation } from './simulation.ts'
 import { startSimulation } from './simulation.ts'
-import { findNode, findService } from './swarm/find.ts'
+import { findNode, findService } from './swarm/findObject.ts'
 import { updateNode } from './swarm/nodes.ts'
 import { createService, removeService, updateService } from './swarm/services.ts'
 

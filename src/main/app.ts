@@ -5,14 +5,14 @@ import type { Volume } from '../shared/model/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
 import { pause } from '../shared/util/pause.ts'
 import type { RunAction } from './core/actions/acceptedAction.ts'
-import type { ActionTable } from './core/actions/define.ts'
+import type { ActionTable } from './core/actions/defineAction.ts'
 import type { GetTools } from './core/actions/tools.ts'
 import { openCore } from './core/core.ts'
 import { SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
 import { socketOf } from './core/endpoints/endpoint.ts'
 import { combineFeatures } from './core/feature.ts'
 import { watchStatus, type AppStatus } from './core/jobs/appStatus.ts'
-import { guardHandlers } from './core/jobs/guardHandlers.ts'
+import { guardHandlers } from './core/jobs/shutdownGuard.ts'
 import { startPeriodicJob } from './core/jobs/periodicJob.ts'
 import { lateBinding } from './core/lateBinding.ts'
 import { createLease, type Lease } from './core/store/lease.ts'
@@ -83,7 +83,7 @@ interface AllFeatures {
 /** Opens the store in `deps.dataDir`. Errors: `store.failed`. */
 export async function createApp(deps: AppDeps): Promise<App> {
   // These bindings let a feature call another feature that is created after it.
-  const late = {
+  const lateBindings = {
     activity: lateBinding<ReturnType<typeof createActivityFeature>>('activity'),
     metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
     operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
@@ -92,12 +92,12 @@ export async function createApp(deps: AppDeps): Promise<App> {
     all: lateBinding<AllFeatures>('all features'),
   }
   const core = await openCore(deps, {
-    recorder: (id) => late.activity.get().activity.recorder(id),
+    recorder: (id) => lateBindings.activity.get().activity.recorder(id),
     goneAddress: findStaleAddress,
   })
   const { store, clusters, nodeLinks } = core
-  const run: RunAction = (...args) => late.operations.get().operations.run(...args)
-  const tools: GetTools = (...args) => late.all.get().tools(...args)
+  const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
+  const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
   // Previews repeat every few seconds, so they do not retry rejected credentials.
   const previewTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
@@ -105,23 +105,23 @@ export async function createApp(deps: AppDeps): Promise<App> {
   })
 
   const activity = createActivityFeature(core, {
-    recordOomKill: (...args) => late.metrics.get().metrics.recordOomKill(...args),
+    recordOomKill: (...args) => lateBindings.metrics.get().metrics.recordOomKill(...args),
   })
-  late.activity.set(activity)
+  lateBindings.activity.set(activity)
   const metrics = createMetricsFeature(core, { activity: activity.activity })
-  late.metrics.set(metrics)
+  lateBindings.metrics.set(metrics)
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
   const setup = createSetupFeature(core, { run })
   const storage = createStorageFeature(core, { tools })
   const backups = createBackupsFeature(core, {
     tools: previewTools,
-    rules: (id) => late.automation.get().active(id),
+    rules: (id) => lateBindings.automation.get().active(id),
   })
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
     profiles: storage.profiles,
-    scaledByLoad: (id) => late.automation.get().scaledByLoad(id),
+    scaledByLoad: (id) => lateBindings.automation.get().scaledByLoad(id),
   })
   const images = createImagesFeature(core, {
     logins: registries.logins,
@@ -135,18 +135,18 @@ export async function createApp(deps: AppDeps): Promise<App> {
     contexts: images.contexts,
     run,
     followed: () =>
-      late.automation
+      lateBindings.automation
         .get()
         .followed()
         .map(({ connectionId, stack, ...branch }) => ({
           ...branch,
           repository: stacks.repositoryOf(connectionId, stack),
         })),
-    isChanging: (id, name) => late.operations.get().operations.isChanging(id, name),
+    isChanging: (id, name) => lateBindings.operations.get().operations.isChanging(id, name),
     previewTools,
   })
   const operations = createOperationsFeature(core, {
-    actionTable: () => late.all.get().actions,
+    actionTable: () => lateBindings.all.get().actions,
     tools,
     previewTools,
     onInterrupted: (interrupted) => {
@@ -154,16 +154,16 @@ export async function createApp(deps: AppDeps): Promise<App> {
       backups.cutOff(interrupted)
     },
   })
-  late.operations.set(operations)
+  lateBindings.operations.set(operations)
   const alerts = createAlertsFeature(core, {
     metrics: metrics.metrics,
     commits: (id) => apps.book.commits(id),
     failedRules: (id) => [
-      ...late.automation.get().failures(id),
+      ...lateBindings.automation.get().failures(id),
       ...backups.failures(id),
-      ...late.alwaysOn.get().failures(id),
+      ...lateBindings.alwaysOn.get().failures(id),
     ],
-    selfChecks: () => late.alwaysOn.get().selfChecks(),
+    selfChecks: () => lateBindings.alwaysOn.get().selfChecks(),
   })
   const automation = createAutomationFeature(core, {
     operations: operations.operations,
@@ -171,7 +171,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     metrics: metrics.metrics,
     commits: stacks.news,
   })
-  late.automation.set(automation)
+  lateBindings.automation.set(automation)
   const terminals = createTerminalsFeature(core)
   const forwards = createForwardsFeature(core)
   const background = deps.worksInBackground
@@ -203,7 +203,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     rules: automation.tokenRules,
   })
   const alwaysOn = createAlwaysOnFeature(core, {
-    localClient: () => localClient(contract, late.all.get().handlers, core.self),
+    localClient: () => localClient(contract, lateBindings.all.get().handlers, core.self),
     stacks: stacks.stacks,
     savedCredentials: registries.savedCredentials,
     adoptCredentials: registries.adoptLogin,
@@ -211,7 +211,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     rules: ruleTransfer(store.database),
     run,
   })
-  late.alwaysOn.set(alwaysOn)
+  lateBindings.alwaysOn.set(alwaysOn)
 
   const features = combineFeatures([
     activity,
@@ -247,7 +247,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       troubleSince: alerts.troubleSince,
     }),
   ])
-  late.all.set({
+  lateBindings.all.set({
     handlers: features.handlers,
     actions: features.actions,
     tools: (connection, caller = core.self) => ({

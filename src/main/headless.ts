@@ -21,7 +21,7 @@ import { sessionSecrets } from './core/store/keychain.ts'
 import { generateKey, keyFileSecrets } from './core/store/keyFile.ts'
 import { version } from './core/version.ts'
 import { loadAssets } from './server/assets.ts'
-import { isLoopback } from './server/origin.ts'
+import { isLoopback } from './server/originChecks.ts'
 import { startWebHost } from './server/webHost.ts'
 import { generateToken, tokenPattern } from './features/people/index.ts'
 

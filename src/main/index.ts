@@ -6,7 +6,7 @@ import { app, BrowserWindow, dialog } from 'electron'
 import { errorMessage } from '../shared/util/errorMessage.ts'
 import { defaultDataDir } from './core/platform/dataDir.ts'
 import { startCompileCache } from './desktop/compileCache.ts'
-import { readDesktopOptions, terminalReply } from './desktop/options.ts'
+import { readDesktopOptions, getCliOutput } from './desktop/options.ts'
 import { registerAppScheme } from './desktop/session.ts'
 import { startShell } from './desktop/shell.ts'
 import { endWithParent } from './core/platform/endWithParent.mjs'
@@ -17,7 +17,7 @@ const options = readDesktopOptions(process.argv)
 // The browser host uses the same folder, so both show the same clusters.
 const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
 
-const reply = terminalReply(process.argv.slice(process.defaultApp ? 2 : 1), version)
+const reply = getCliOutput(process.argv.slice(process.defaultApp ? 2 : 1), version)
 if (reply === null) {
   launch().catch(exitWithError)
 } else {

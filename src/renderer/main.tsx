@@ -8,7 +8,7 @@ import { App } from './App.tsx'
 import { createLiveApi } from './api/liveApi.ts'
 import { connectToActiveHost, ActiveHostContext } from './api/activeHost.ts'
 import { createRouter, preloadPages } from './routes.tsx'
-import { returnFocusAfterBusy } from './ui/focusAfterBusy.ts'
+import { returnFocusAfterBusy } from './ui/restoreButtonFocus.ts'
 import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
 // Pasting a URL with a new token only changes the fragment. Reload to read the token instead of routing to it.

@@ -77,7 +77,7 @@ const clusterPages: RouteObject[] = [
   {
     path: 'stacks/:stack/history/:revision',
     lazy: async () => ({
-      Component: (await import('./features/stacks/history/RestorePage.tsx')).RestorePage,
+      Component: (await import('./features/stacks/history/StackRollbackPage.tsx')).RestorePage,
     }),
   },
   {
@@ -122,11 +122,11 @@ const clusterPages: RouteObject[] = [
   },
   {
     path: 'secrets/secret/:name',
-    lazy: async () => ({ Component: (await import('./features/secrets/ObjectPage.tsx')).SecretPage }),
+    lazy: async () => ({ Component: (await import('./features/secrets/SecretOrConfigPage.tsx')).SecretPage }),
   },
   {
     path: 'secrets/config/:name',
-    lazy: async () => ({ Component: (await import('./features/secrets/ObjectPage.tsx')).ConfigPage }),
+    lazy: async () => ({ Component: (await import('./features/secrets/SecretOrConfigPage.tsx')).ConfigPage }),
   },
   {
     path: 'networks/:network',

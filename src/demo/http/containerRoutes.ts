@@ -6,7 +6,7 @@ import type { DemoTask } from '../objects.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { failTask } from '../swarm/lifecycle.ts'
-import { containerLoad } from '../swarm/load.ts'
+import { containerLoad } from '../swarm/resourceUsage.ts'
 import type { RouteResponse, RouteContext, Route } from './router.ts'
 import {
   isScratch,

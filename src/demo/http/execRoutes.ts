@@ -198,8 +198,9 @@ const upgraded =
   'HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'
 
 /** Simulates distroless images. */
-const withoutShell = /\/checkout[:@]/
-const hasShell = (task: DemoTask): boolean => !withoutShell.test(task.spec.ContainerSpec?.Image ?? '')
+const distrolessImagePattern = /\/checkout[:@]/
+const hasShell = (task: DemoTask): boolean =>
+  !distrolessImagePattern.test(task.spec.ContainerSpec?.Image ?? '')
 
 const programNotFound = (program: string): string =>
   `OCI runtime exec failed: exec failed: unable to start container process: exec: "${program}": executable file not found in $PATH: unknown\r\n`
@@ -251,10 +252,10 @@ export function startTerminal(
     onEnd,
   })
   // Skip the request body, which precedes the terminal input.
-  let left = Number(request.headers['content-length'] ?? 0)
+  let remainingBytes = Number(request.headers['content-length'] ?? 0)
   const onData = (chunk: Buffer): void => {
-    const typed = chunk.subarray(Math.min(left, chunk.length))
-    left -= chunk.length - typed.length
+    const typed = chunk.subarray(Math.min(remainingBytes, chunk.length))
+    remainingBytes -= chunk.length - typed.length
     exec.shell?.type(typed.toString('utf8'))
   }
   onData(head)

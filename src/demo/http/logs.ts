@@ -1,9 +1,9 @@
 // GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
 import type { DemoTask } from '../objects.ts'
 import { DockerApiError } from '../dockerApiError.ts'
-import { findService, findTask } from '../swarm/find.ts'
-import type { OutputLine } from '../swarm/output.ts'
-import { outputOf } from '../swarm/output.ts'
+import { findService, findTask } from '../swarm/findObject.ts'
+import type { OutputLine } from '../swarm/taskLogs.ts'
+import { outputOf } from '../swarm/taskLogs.ts'
 import { parseUnixTime } from './events.ts'
 import { isTrue } from './readRoutes.ts'
 import type { RouteContext, Route } from './router.ts'

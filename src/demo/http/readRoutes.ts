@@ -1,8 +1,8 @@
 // Read-only routes that list and inspect swarm objects.
 import { DockerApiError } from '../dockerApiError.ts'
 import { isWanted } from '../swarm/cluster.ts'
-import { findNetwork, findNode, findService, findTask } from '../swarm/find.ts'
-import { isDirty } from '../swarm/isDirty.ts'
+import { findNetwork, findNode, findService, findTask } from '../swarm/findObject.ts'
+import { isDirty } from '../swarm/isTaskDirty.ts'
 import type { DemoTask } from '../objects.ts'
 import { isPastRunning, taskStates } from '../objects.ts'
 import { digestOf } from '../random.ts'

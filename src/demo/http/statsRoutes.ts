@@ -6,7 +6,7 @@ import {
   generateMetricsHistory,
   type ContainerLoad,
   type MachineLoad,
-} from '../swarm/load.ts'
+} from '../swarm/resourceUsage.ts'
 import type { RouteContext, Route } from './router.ts'
 import { listLocalTasks } from './volumeRoutes.ts'
 

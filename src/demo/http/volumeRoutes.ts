@@ -131,10 +131,10 @@ export const mountsOf = (task: DemoTask): Array<z.infer<typeof mount>> => {
 }
 
 /** The IDs of manually removed containers. */
-const removed = new WeakMap<Cluster, Set<string>>()
+const removedContainerIds = new WeakMap<Cluster, Set<string>>()
 export function getRemovedContainerIds(cluster: Cluster): Set<string> {
-  const known = removed.get(cluster) ?? new Set<string>()
-  removed.set(cluster, known)
+  const known = removedContainerIds.get(cluster) ?? new Set<string>()
+  removedContainerIds.set(cluster, known)
   return known
 }
 

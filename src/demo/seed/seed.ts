@@ -2,7 +2,7 @@
 import type { DemoSecret, DemoService } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
-import { findNetwork } from '../swarm/find.ts'
+import { findNetwork } from '../swarm/findObject.ts'
 import type { IncidentConfig } from '../swarm/incidents.ts'
 import { createTask, seedRunningTask } from '../swarm/lifecycle.ts'
 import { placeTask } from '../swarm/schedule.ts'

@@ -3,7 +3,7 @@ import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { DemoService, PortConfig, ServiceSpec } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints } from './constraints.ts'
-import { findNetwork } from './find.ts'
+import { findNetwork } from './findObject.ts'
 
 const imageReference =
   /^(?:(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?|\[[0-9a-fA-F:]+\])(?::\d+)?\/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:\/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*(?::\w[\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,})?$/

@@ -8,7 +8,7 @@ import { parseConstraints, satisfies } from './constraints.ts'
 import { reconcileGlobalJob, reconcileReplicatedJob } from './jobs.ts'
 import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask } from './lifecycle.ts'
 import type { RolloutEnd } from './rollout.ts'
-import { isDirty } from './isDirty.ts'
+import { isDirty } from './isTaskDirty.ts'
 import { Rollout } from './rollout.ts'
 
 const NS_PER_MS = 1_000_000

@@ -2,7 +2,7 @@
 import type { DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
-import { isDirty } from './isDirty.ts'
+import { isDirty } from './isTaskDirty.ts'
 import { createTask, releaseTask, startTask, stopTask } from './lifecycle.ts'
 
 const NS_PER_MS = 1_000_000

@@ -15,19 +15,24 @@ const renewal = { first: 800, each: 400, most: 8000, settle: 900 }
 const HOUR_NS = 3600e9
 
 /** POST /swarm/update. @throws DockerApiError 500 "update out of sequence" if `version` is stale */
-export function updateSwarm(cluster: Cluster, version: number, given: SwarmSpec, rotations: Rotations): void {
+export function updateSwarm(
+  cluster: Cluster,
+  version: number,
+  requestedSpec: SwarmSpec,
+  rotations: Rotations,
+): void {
   const { swarm } = cluster
-  check(given)
+  check(requestedSpec)
   if (version !== swarm.version) throw rpcError(500, 'Unknown', 'update out of sequence')
   const wasLocked = swarm.spec.EncryptionConfig?.AutoLockManagers === true
   const before = swarm.spec.CAConfig?.ForceRotate ?? 0
-  swarm.spec = withRoots(given, swarm.tls.TrustRoot)
+  swarm.spec = withRoots(requestedSpec, swarm.tls.TrustRoot)
   touch(cluster)
   if (rotations.worker) swarm.rounds.worker += 1
   if (rotations.manager) swarm.rounds.manager += 1
-  const isLocked = given.EncryptionConfig?.AutoLockManagers === true
+  const isLocked = requestedSpec.EncryptionConfig?.AutoLockManagers === true
   if (rotations.unlockKey || (isLocked && !wasLocked)) swarm.rounds.unlockKey += 1
-  if ((given.CAConfig?.ForceRotate ?? 0) > before) rotateRoot(cluster)
+  if ((requestedSpec.CAConfig?.ForceRotate ?? 0) > before) rotateRoot(cluster)
 }
 
 function check({ CAConfig }: SwarmSpec): void {
@@ -56,7 +61,7 @@ function rotateRoot(cluster: Cluster): void {
   swarm.tls = { ...next, TrustRoot: swarm.tls.TrustRoot }
   const nodes = [...cluster.nodes.values()]
   const gap = Math.min(renewal.each, renewal.most / Math.max(1, nodes.length))
-  const given = (change: () => void) => (): void => {
+  const requestedSpec = (change: () => void) => (): void => {
     if (swarm.rounds.root === round) change()
   }
   for (const [at, node] of nodes.entries()) {
@@ -64,7 +69,7 @@ function rotateRoot(cluster: Cluster): void {
       node.Description.TLSInfo = { ...next, TrustRoot: swarm.tls.TrustRoot }
       cluster.touch(node)
     }
-    clock.after(renewal.first + at * gap, given(renew))
+    clock.after(renewal.first + at * gap, requestedSpec(renew))
   }
   const end = (): void => {
     swarm.rotating = false
@@ -72,7 +77,7 @@ function rotateRoot(cluster: Cluster): void {
     for (const node of cluster.nodes.values()) node.Description.TLSInfo = next
     touch(cluster)
   }
-  clock.after(renewal.first + nodes.length * gap + renewal.settle, given(end))
+  clock.after(renewal.first + nodes.length * gap + renewal.settle, requestedSpec(end))
 }
 
 function touch(cluster: Cluster): void {

@@ -4,12 +4,12 @@ import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
 import type { OpenHost } from './hosts/host.ts'
 import type { LinkDeps } from './endpoints/linkDeps.ts'
-import { AllNodeLinks } from './nodeLinks/allNodeLinks.ts'
+import { AllNodeLinks } from './nodeLinks/nodeLinkManager.ts'
 import { connectNodes } from './nodeLinks/connectNodes.ts'
 import { findPinnedKeys } from './ssh/pinnedKeys.ts'
 import { WorkTracker } from './jobs/runningWork.ts'
 import { openStore, type Store } from './store/store.ts'
-import { WakeWatch } from './jobs/wakeWatch.ts'
+import { WakeDetector } from './jobs/wakeDetector.ts'
 import { Clusters, type ClusterObservers } from './state/clusters.ts'
 import { lateBinding } from './lateBinding.ts'
 
@@ -23,7 +23,7 @@ export interface Core {
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
   readonly work: WorkTracker
-  readonly wake: WakeWatch
+  readonly wake: WakeDetector
 }
 
 /** Errors: `store.failed`. */
@@ -33,7 +33,7 @@ export async function openCore(
 ): Promise<Core & { close(): Promise<unknown> }> {
   const store = await openStore(deps)
   const isOnline = deps.isOnline ?? (() => true)
-  const wake = new WakeWatch(isOnline, deps.log)
+  const wake = new WakeDetector(isOnline, deps.log)
   const linkDeps: LinkDeps = {
     homeDir: deps.homeDir,
     env: deps.env,

@@ -1,5 +1,5 @@
 import { expect, expectTypeOf, test, vi } from 'vitest'
-import { bindTools, defineAction, type ActionTable } from './actions/define.ts'
+import { bindTools, defineAction, type ActionTable } from './actions/defineAction.ts'
 import { combineFeatures } from './feature.ts'
 import { lateBinding } from './lateBinding.ts'
 

@@ -1,5 +1,5 @@
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
-import type { ActionTable } from './actions/define.ts'
+import type { ActionTable } from './actions/defineAction.ts'
 import type { ActionTools } from './actions/tools.ts'
 import type { Lease } from './store/lease.ts'
 

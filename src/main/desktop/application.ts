@@ -21,7 +21,7 @@ const SMALL_HEAP_DELAY_MS = 2000
 export interface DesktopApplication extends App {
   /** The API client that the desktop shell uses. */
   readonly client: Client
-  serve(wire: RpcTransport, desktopHandlers: Handlers<DesktopContract>): void
+  serve(transport: RpcTransport, desktopHandlers: Handlers<DesktopContract>): void
 }
 
 export async function openApplication(
@@ -55,8 +55,8 @@ export async function openApplication(
   return {
     ...application,
     client: localClient(contract, application.handlers, caller),
-    serve: (wire, desktopHandlers) =>
-      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, wire, caller, {
+    serve: (transport, desktopHandlers) =>
+      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, transport, caller, {
         onInternalError: onFault,
       }),
   }

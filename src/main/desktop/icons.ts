@@ -72,9 +72,9 @@ function draw(background: Shape, color: Color, glyph: Shape): NativeImage {
         const [x, y] = [((column + 0.5) * 16) / samples, ((row + 0.5) * 16) / samples]
         if (!background(x, y)) continue
         const [red, green, blue] = glyph(x, y) ? WHITE : color
-        const at = 4 * (Math.floor(row / SAMPLES_PER_AXIS) * size + Math.floor(column / SAMPLES_PER_AXIS))
+        const offset = 4 * (Math.floor(row / SAMPLES_PER_AXIS) * size + Math.floor(column / SAMPLES_PER_AXIS))
         for (const [channel, value] of [blue, green, red, 255].entries()) {
-          pixels[at + channel] = (pixels[at + channel] ?? 0) + value / SAMPLES_PER_AXIS ** 2
+          pixels[offset + channel] = (pixels[offset + channel] ?? 0) + value / SAMPLES_PER_AXIS ** 2
         }
       }
     }

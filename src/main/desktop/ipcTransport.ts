@@ -18,7 +18,7 @@ interface Session {
 /** Accepts frames only from the window's main frame, and only while it shows one of Swarmdeck's pages. */
 export function acceptIpcTransports(
   contents: WebContents,
-  serve: (wire: RpcTransport) => Promise<void>,
+  serve: (transport: RpcTransport) => Promise<void>,
   log: Log,
 ): void {
   let session: Session | null = null

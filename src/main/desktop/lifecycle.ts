@@ -81,14 +81,14 @@ export class Lifecycle {
 
   async #closeLastWindow(window: AppWindow): Promise<void> {
     const { application, tray, dataDir } = this.#deps
-    const duties = describeDuties((await application).status())
-    if (duties === null) return this.#confirmQuit()
+    const backgroundWork = describeBackgroundWork((await application).status())
+    if (backgroundWork === null) return this.#confirmQuit()
 
     if (!(await tray.ensureShown())) {
       const choice = await showMessage(window.native, {
         type: 'question',
         message: 'Quit Swarmdeck?',
-        detail: `${duties} only while it is open. This desktop has no system tray, so minimize the window to keep it running.`,
+        detail: `${backgroundWork} only while it is open. This desktop has no system tray, so minimize the window to keep it running.`,
         buttons: { cancel: 'Cancel', minimize: 'Minimize', quit: 'Quit' },
       })
       if (choice === 'minimize') window.native.minimize()
@@ -99,7 +99,7 @@ export class Lifecycle {
       const choice = await showMessage(window.native, {
         type: 'info',
         message: 'Swarmdeck keeps running in the tray',
-        detail: `${duties} while the window is closed. Use the tray icon to open it again or to quit.`,
+        detail: `${backgroundWork} while the window is closed. Use the tray icon to open it again or to quit.`,
         buttons: { ok: 'OK', quit: 'Quit Instead' },
       })
       if (this.exiting.aborted) return
@@ -166,12 +166,12 @@ export class Lifecycle {
 }
 
 /** The start of a sentence about what stops when Swarmdeck quits, or null if nothing does. */
-function describeDuties({ enabledRules, monitoredClusters }: AppStatus): string | null {
-  const duties = [
+function describeBackgroundWork({ enabledRules, monitoredClusters }: AppStatus): string | null {
+  const backgroundWork = [
     ...(enabledRules > 0 ? ['runs your rules'] : []),
     ...(monitoredClusters > 0 ? ['checks your clusters for alerts'] : []),
   ]
-  return duties.length === 0 ? null : `Swarmdeck ${duties.join(' and ')}`
+  return backgroundWork.length === 0 ? null : `Swarmdeck ${backgroundWork.join(' and ')}`
 }
 
 function listWork(work: AppStatus['runningWork']): string {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { expect, it } from 'vitest'
-import { readDesktopOptions, terminalReply } from './options.ts'
+import { readDesktopOptions, getCliOutput } from './options.ts'
 
 it('finds its own switches among those of Chromium', () => {
   const args = ['/usr/bin/electron', '.', '--no-sandbox', '--data', 'profile', '--demo', '--disable-gpu']
@@ -24,7 +24,7 @@ it('explains that serve and service belong to the npm command', () => {
     ['--no-sandbox', 'serve'],
     ['serve', '--help'],
   ]) {
-    expect(terminalReply(args, '1.2.3')).toEqual({
+    expect(getCliOutput(args, '1.2.3')).toEqual({
       text: expect.stringContaining('npm install -g ./swarmdeck-1.2.3.tgz'),
       exitCode: 2,
     })
@@ -32,7 +32,7 @@ it('explains that serve and service belong to the npm command', () => {
 })
 
 it('replies to --version and --help, and opens a window otherwise', () => {
-  expect(terminalReply(['--version'], '1.2.3')).toEqual({ text: '1.2.3', exitCode: 0 })
-  expect(terminalReply(['--help'], '1.2.3')?.text).toContain('--hidden')
-  expect(terminalReply(['--data', 'service', '--demo'], '1.2.3')).toBeNull()
+  expect(getCliOutput(['--version'], '1.2.3')).toEqual({ text: '1.2.3', exitCode: 0 })
+  expect(getCliOutput(['--help'], '1.2.3')?.text).toContain('--hidden')
+  expect(getCliOutput(['--data', 'service', '--demo'], '1.2.3')).toBeNull()
 })

@@ -12,10 +12,12 @@ export const desktopOptions = z.object({
 export type DesktopOptions = z.infer<typeof desktopOptions>
 
 export function readDesktopOptions(args: readonly string[]): DesktopOptions {
-  const at = args.indexOf('--data')
-  const given =
-    at >= 0 ? args[at + 1] : args.find((each) => each.startsWith('--data='))?.slice('--data='.length)
-  const folder = given === undefined || given === '' || given.startsWith('--') ? null : resolve(given)
+  const dataIndex = args.indexOf('--data')
+  const dataArg =
+    dataIndex >= 0
+      ? args[dataIndex + 1]
+      : args.find((each) => each.startsWith('--data='))?.slice('--data='.length)
+  const folder = dataArg === undefined || dataArg === '' || dataArg.startsWith('--') ? null : resolve(dataArg)
   return { dataDir: folder, demo: args.includes('--demo'), hidden: args.includes('--hidden') }
 }
 
@@ -30,7 +32,7 @@ const USAGE = `Options of the Swarmdeck desktop app:
  * Returns the text and exit code for arguments such as --help that do not open a window. Null otherwise.
  * @param args the arguments after the name of the executable
  */
-export function terminalReply(
+export function getCliOutput(
   args: readonly string[],
   version: string,
 ): { readonly text: string; readonly exitCode: number } | null {

@@ -66,7 +66,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
       const handlers = commands.handlersFor(window)
       acceptIpcTransports(
         window.native.webContents,
-        async (wire) => (await application).serve(wire, handlers),
+        async (transport) => (await application).serve(transport, handlers),
         log,
       )
     },

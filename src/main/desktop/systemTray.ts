@@ -53,18 +53,18 @@ async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
     const scheme = Buffer.from(cookie.length > 0 ? COOKIE_SCHEME : '')
     // Setup: little-endian byte order ('l'), protocol version 11.0, authorization
     socket.write(
-      Buffer.concat([words(0x6c, 11, 0, scheme.length, cookie.length, 0), pad(scheme), pad(cookie)]),
+      Buffer.concat([encodeUint16s(0x6c, 11, 0, scheme.length, cookie.length, 0), pad(scheme), pad(cookie)]),
     )
     const setup = await read(8)
     if (setup[0] !== 1) return false
     await read(setup.readUInt16LE(6) * 4)
     // InternAtom (16). The high byte is "only if it exists".
     const name = Buffer.from(`_NET_SYSTEM_TRAY_S${screen}`)
-    socket.write(Buffer.concat([words(0x0110, 2 + pad(name).length / 4, name.length, 0), pad(name)]))
+    socket.write(Buffer.concat([encodeUint16s(0x0110, 2 + pad(name).length / 4, name.length, 0), pad(name)]))
     const atom = (await read(32)).subarray(8, 12)
     if (atom.readUInt32LE() === 0) return false
     // GetSelectionOwner (23)
-    socket.write(Buffer.concat([words(23, 2), atom]))
+    socket.write(Buffer.concat([encodeUint16s(23, 2), atom]))
     const reply = await read(32)
     return reply[0] === 1 && reply.readUInt32LE(8) !== 0
   } finally {
@@ -74,7 +74,7 @@ async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
 
 const COOKIE_SCHEME = 'MIT-MAGIC-COOKIE-1'
 
-const words = (...values: number[]): Buffer =>
+const encodeUint16s = (...values: number[]): Buffer =>
   Buffer.from(values.flatMap((value) => [value & 0xff, value >> 8]))
 const pad = (bytes: Buffer): Buffer => Buffer.concat([bytes], Math.ceil(bytes.length / 4) * 4)
 

@@ -25,7 +25,7 @@ const DEFAULT_SIZE: Size = { width: 1440, height: 900 }
 
 export function readWindowState(dataDir: string): WindowState {
   try {
-    return windowState.parse(JSON.parse(readFileSync(fileIn(dataDir), 'utf8')))
+    return windowState.parse(JSON.parse(readFileSync(getStateFile(dataDir), 'utf8')))
   } catch {
     return { bounds: null, maximized: false, trayNoticeShown: false }
   }
@@ -34,9 +34,9 @@ export function readWindowState(dataDir: string): WindowState {
 export function updateWindowState(dataDir: string, changes: Partial<WindowState>): void {
   try {
     const state = { ...readWindowState(dataDir), ...changes }
-    writeFileSync(fileIn(dataDir), JSON.stringify(state), { mode: 0o600 })
+    writeFileSync(getStateFile(dataDir), JSON.stringify(state), { mode: 0o600 })
     // The mode above applies only to a new file.
-    chmodSync(fileIn(dataDir), 0o600)
+    chmodSync(getStateFile(dataDir), 0o600)
   } catch {
     // Not worth an error: the next start uses the default size.
   }
@@ -71,4 +71,4 @@ function overlap(a: Rectangle, b: Rectangle): number {
   return Math.max(0, width) * Math.max(0, height)
 }
 
-const fileIn = (dataDir: string): string => join(dataDir, 'window.json')
+const getStateFile = (dataDir: string): string => join(dataDir, 'window.json')

@@ -39,8 +39,8 @@ export async function listNodesAndServices(
   connectionId: string,
   signal: AbortSignal,
 ): Promise<NodesAndServices> {
-  const asked = [{ connectionId }, { signal }] as const
-  const [nodes, services] = await Promise.all([client.nodes.list(...asked), client.services.list(...asked)])
+  const args = [{ connectionId }, { signal }] as const
+  const [nodes, services] = await Promise.all([client.nodes.list(...args), client.services.list(...args)])
   return { nodes, services }
 }
 

@@ -10,9 +10,9 @@ import { serve } from '../../shared/rpc/server.ts'
 import type { ReceiveWebhook } from '../features/apps/index.ts'
 import type { Log } from '../core/deps.ts'
 import type { Assets } from './assets.ts'
-import { scrape } from './metrics.ts'
-import { isHostAllowed, isLoopback, isOriginAllowed } from './origin.ts'
-import { handleRestRequest } from './rest/rest.ts'
+import { scrape } from './prometheus.ts'
+import { isHostAllowed, isLoopback, isOriginAllowed } from './originChecks.ts'
+import { handleRestRequest } from './rest/handleRestRequest.ts'
 import { sendError } from './rest/response.ts'
 import {
   parseBearerToken,

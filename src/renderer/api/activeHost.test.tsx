@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest'
-import { restoreChoice } from './activeHost.ts'
+import { restoreSelectedHost } from './activeHost.ts'
 
 afterEach(() => localStorage.clear())
 
@@ -20,15 +20,15 @@ function createWindow() {
 
 it('keeps the host of each window across reloads, and passes that of the focused window to a new one', () => {
   const local = createWindow()
-  expect(restoreChoice(local)).toBeNull()
+  expect(restoreSelectedHost(local)).toBeNull()
   localStorage.setItem('swarmdeck.shownHost', 'ops')
   const remote = createWindow()
-  expect(restoreChoice(remote)).toBe('ops')
-  expect(restoreChoice(local)).toBeNull()
+  expect(restoreSelectedHost(remote)).toBe('ops')
+  expect(restoreSelectedHost(local)).toBeNull()
 
   local.focus()
-  expect(restoreChoice(remote)).toBe('ops')
-  expect(restoreChoice(createWindow())).toBeNull()
+  expect(restoreSelectedHost(remote)).toBe('ops')
+  expect(restoreSelectedHost(createWindow())).toBeNull()
   remote.focus()
-  expect(restoreChoice(createWindow())).toBe('ops')
+  expect(restoreSelectedHost(createWindow())).toBe('ops')
 })

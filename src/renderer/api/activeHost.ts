@@ -21,17 +21,17 @@ export const ActiveHostContext = createContext<ActiveHost | null>(null)
 /** Null while the window shows the local instance. */
 export const useActiveHost = (): ActiveHost | null => useContext(ActiveHostContext)
 
-interface Connected {
+interface HostConnection {
   readonly backend: ConnectedApi
   readonly host: ActiveHost | null
   readonly desktop: Desktop | null
 }
 
 /** Connects the page to the selected Swarmdeck instance, either local or on the always-on host. */
-export function connectToActiveHost(): Connected {
+export function connectToActiveHost(): HostConnection {
   const local = connectApi()
   const desktop = window.swarmdeckWire === undefined ? null : { client: local.desktop, wire: local.wire }
-  const name = restoreChoice(window)
+  const name = restoreSelectedHost(window)
   if (name === null) return { backend: local, host: null, desktop }
   const error = liveValue<AppErrorData | null>(null)
   return {
@@ -49,15 +49,15 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
  * Returns this window's selected host, which session storage preserves across reloads. A new window falls
  * back to local storage, which holds the selection of the most recently used window.
  */
-export function restoreChoice(page: Page): string | null {
+export function restoreSelectedHost(page: Page): string | null {
   const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
   page.sessionStorage.setItem(STORAGE_KEY, name ?? '')
   // Also listen for pointerdown, because a Cmd-click on macOS does not focus the window.
-  for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => shareChoice(page))
+  for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => saveAsDefaultHost(page))
   return name
 }
 
-function shareChoice({ localStorage, sessionStorage }: Page): void {
+function saveAsDefaultHost({ localStorage, sessionStorage }: Page): void {
   const name = sessionStorage.getItem(STORAGE_KEY)
   if (name) localStorage.setItem(STORAGE_KEY, name)
   else localStorage.removeItem(STORAGE_KEY)
@@ -73,7 +73,7 @@ export function switchHost(
   path = sessionStorage.getItem(lastPageKey(host)) ?? '/',
 ): void {
   sessionStorage.setItem(STORAGE_KEY, host ?? '')
-  shareChoice(window)
+  saveAsDefaultHost(window)
   history.replaceState(null, '', `#${path}`)
   location.reload()
 }

@@ -1,5 +1,5 @@
 // Reduces a stream of ClusterChange items to an immutable snapshot. Object versions guard against stale updates.
-import { byName } from '../../shared/text/byName.ts'
+import { byName } from '../../shared/text/naturalSort.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/model/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
@@ -78,10 +78,10 @@ function joined(changes: readonly ClusterChange[]): readonly ClusterChange[] {
 }
 
 function mergeChanges(change: ClusterChange, added: ClusterChange): ClusterChange {
-  const both = <T>(one: T[] | undefined, other: T[] | undefined) =>
+  const concat = <T>(one: T[] | undefined, other: T[] | undefined) =>
     one === undefined || other === undefined ? (other ?? one) : [...one, ...other]
-  const [nodes, services] = [both(change.nodes, added.nodes), both(change.services, added.services)]
-  const [tasks, networks] = [both(change.tasks, added.tasks), both(change.networks, added.networks)]
+  const [nodes, services] = [concat(change.nodes, added.nodes), concat(change.services, added.services)]
+  const [tasks, networks] = [concat(change.tasks, added.tasks), concat(change.networks, added.networks)]
   return {
     ...change,
     ...added,
@@ -97,19 +97,19 @@ function mergeChanges(change: ClusterChange, added: ClusterChange): ClusterChang
 function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState {
   const base = change.reset ? noObjects : (state.next ?? state.shown)
   const objects = mergeObjects(base, change)
-  const filling = !change.synced && (change.reset || state.next !== null)
+  const isLoading = !change.synced && (change.reset || state.next !== null)
   const envelope = {
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
   // While loading, keep showing the previous snapshot (or the service list, which a large swarm sends before
   // its tasks). Show partially loaded data only if neither exists.
-  const hasOlder =
+  const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
-  if (filling && hasOlder) return { ...state, ...envelope, next: objects }
+  if (isLoading && hasPreviousData) return { ...state, ...envelope, next: objects }
   return {
     shown: objects,
-    next: filling ? objects : null,
+    next: isLoading ? objects : null,
     synced: state.synced || change.synced,
     asOf: change.asOf ?? (change.reset ? null : state.asOf),
     ...envelope,
@@ -125,30 +125,30 @@ function mergeObjects(base: ClusterObjects, change: ClusterChange): ClusterObjec
   const nodesById = mergeMap(base.nodesById, change.nodes, change.removed?.nodes)
   const servicesById = mergeMap(base.servicesById, change.services, change.removed?.services)
   const networksById = mergeMap<Network>(base.networksById, change.networks, change.removed?.networks)
-  const touched = touchedTasks(base.tasksByService, change)
+  const taskChanges = findChangedTasks(base.tasksByService, change)
   return {
     info: change.info ?? base.info,
     health: change.health ?? base.health,
     nodesById,
     servicesById,
     networksById,
-    nodes: relist(base.nodes, base.nodesById, nodesById, (each) => each.hostname),
-    services: relist(base.services, base.servicesById, servicesById, (each) => each.name),
-    networks: relist(base.networks, base.networksById, networksById, (each) => each.name),
-    tasksByService: regroup(base.tasksByService, touched, (each) => each.serviceId),
-    tasksByNode: regroup(base.tasksByNode, touched, (each) => each.nodeId ?? '-'),
+    nodes: updateSortedList(base.nodes, base.nodesById, nodesById, (each) => each.hostname),
+    services: updateSortedList(base.services, base.servicesById, servicesById, (each) => each.name),
+    networks: updateSortedList(base.networks, base.networksById, networksById, (each) => each.name),
+    tasksByService: updateTaskGroups(base.tasksByService, taskChanges, (each) => each.serviceId),
+    tasksByNode: updateTaskGroups(base.tasksByNode, taskChanges, (each) => each.nodeId ?? '-'),
   }
 }
 
 /** Returns `base` if nothing changed. Ignores objects that are older than the known version. */
 function mergeMap<T extends Versioned>(
   base: ReadonlyMap<string, T>,
-  arrived: readonly T[] | undefined,
+  incoming: readonly T[] | undefined,
   removed: readonly string[] | undefined,
 ): ReadonlyMap<string, T> {
   let merged: Map<string, T> | null = null
   for (const id of removed ?? []) if (base.has(id)) (merged ??= new Map(base)).delete(id)
-  for (const each of arrived ?? []) {
+  for (const each of incoming ?? []) {
     const known = (merged ?? base).get(each.id)
     const isOlder = known?.version !== undefined && each.version !== undefined && each.version < known.version
     if (!isOlder) (merged ??= new Map(base)).set(each.id, each)
@@ -156,25 +156,25 @@ function mergeMap<T extends Versioned>(
   return merged ?? base
 }
 
-interface TouchedTask {
+interface TaskChange {
   readonly before: Task | undefined
   readonly after: Task | undefined
 }
 
-function touchedTasks(
+function findChangedTasks(
   byService: ClusterObjects['tasksByService'],
   change: ClusterChange,
-): readonly TouchedTask[] {
-  const arrived = change.tasks ?? []
+): readonly TaskChange[] {
+  const incoming = change.tasks ?? []
   const removed = new Set(change.removed?.tasks)
   const before = new Map<string, Task>()
-  for (const serviceId of new Set(arrived.map((each) => each.serviceId)))
+  for (const serviceId of new Set(incoming.map((each) => each.serviceId)))
     for (const task of byService.get(serviceId) ?? []) before.set(task.id, task)
   if (removed.size > 0)
     for (const tasks of byService.values())
       for (const task of tasks) if (removed.has(task.id)) before.set(task.id, task)
-  const after = mergeMap(before, arrived, [...removed])
-  return [...new Set([...arrived.map(({ id }) => id), ...removed])]
+  const after = mergeMap(before, incoming, [...removed])
+  return [...new Set([...incoming.map(({ id }) => id), ...removed])]
     .map((id) => ({ before: before.get(id), after: after.get(id) }))
     .filter((each) => each.before !== each.after)
 }
@@ -184,25 +184,25 @@ export function* allTasks(groups: ReadonlyMap<string, readonly Task[]>): Iterabl
 }
 
 /** Rebuilds only the groups with changed tasks. The other groups keep the same array reference. */
-function regroup(
+function updateTaskGroups(
   groups: ReadonlyMap<string, readonly Task[]>,
-  touched: readonly TouchedTask[],
+  taskChanges: readonly TaskChange[],
   keyOf: (task: Task) => string,
 ): ReadonlyMap<string, readonly Task[]> {
-  if (touched.length === 0) return groups
-  const leaving = Map.groupBy(
-    touched.flatMap(({ before }) => before ?? []),
+  if (taskChanges.length === 0) return groups
+  const removedByGroup = Map.groupBy(
+    taskChanges.flatMap(({ before }) => before ?? []),
     keyOf,
   )
-  const coming = Map.groupBy(
-    touched.flatMap(({ after }) => after ?? []),
+  const addedByGroup = Map.groupBy(
+    taskChanges.flatMap(({ after }) => after ?? []),
     keyOf,
   )
   const next = new Map(groups)
-  for (const key of new Set([...leaving.keys(), ...coming.keys()])) {
-    const gone = new Set(leaving.get(key))
-    const stay = (groups.get(key) ?? []).filter((each) => !gone.has(each))
-    const group = withTasks(stay, coming.get(key) ?? [])
+  for (const key of new Set([...removedByGroup.keys(), ...addedByGroup.keys()])) {
+    const removedTasks = new Set(removedByGroup.get(key))
+    const remainingTasks = (groups.get(key) ?? []).filter((each) => !removedTasks.has(each))
+    const group = insertSorted(remainingTasks, addedByGroup.get(key) ?? [])
     if (group.length === 0) next.delete(key)
     else next.set(key, group)
   }
@@ -210,7 +210,7 @@ function regroup(
 }
 
 /** Merges tasks into a sorted group. Comparing names is slow, so this avoids a full sort. */
-function withTasks(group: readonly Task[], added: readonly Task[]): readonly Task[] {
+function insertSorted(group: readonly Task[], added: readonly Task[]): readonly Task[] {
   if (added.length === 0) return group
   const sorted = added.toSorted(bySlot)
   const joined: Task[] = []
@@ -237,17 +237,17 @@ function bySlot(a: Task, b: Task): number {
 }
 
 /** Returns the map's values sorted by name. Sorts again only if an object was added, removed or renamed. */
-function relist<T extends Versioned>(
+function updateSortedList<T extends Versioned>(
   list: readonly T[],
   before: ReadonlyMap<string, T>,
   after: ReadonlyMap<string, T>,
   textOf: (value: T) => string,
 ): readonly T[] {
   if (after === before) return list
-  const inPlace = list.flatMap((each) => {
+  const updatedList = list.flatMap((each) => {
     const now = after.get(each.id)
     return now !== undefined && textOf(now) === textOf(each) ? [now] : []
   })
-  if (inPlace.length === after.size && list.length === after.size) return inPlace
+  if (updatedList.length === after.size && list.length === after.size) return updatedList
   return [...after.values()].sort((a, b) => byName(textOf(a), textOf(b)))
 }

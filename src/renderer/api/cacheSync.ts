@@ -9,24 +9,24 @@ export function syncCache(
   connectionId: string,
   changes: readonly ClusterChange[],
 ): void {
-  const touched = touchedBy(changes)
+  const affected = findAffectedObjects(changes)
   const invalidate = (queryKey: readonly unknown[]) => void queryClient.invalidateQueries({ queryKey })
-  if (touched.everything) return invalidate(keys.connection(connectionId))
-  if (touched.services.size > 0) {
+  if (affected.everything) return invalidate(keys.connection(connectionId))
+  if (affected.services.size > 0) {
     invalidate(keys.stacks(connectionId))
-    for (const id of touched.services) invalidate(keys.service(connectionId, id))
+    for (const id of affected.services) invalidate(keys.service(connectionId, id))
   }
-  for (const id of touched.nodes) invalidate(keys.node(connectionId, id))
+  for (const id of affected.nodes) invalidate(keys.node(connectionId, id))
 }
 
-interface Touched {
+interface AffectedObjects {
   readonly everything: boolean
   readonly services: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>
 }
 
 /** The objects that the changes affect. A task change affects its service and its node. */
-export function touchedBy(changes: readonly ClusterChange[]): Touched {
+export function findAffectedObjects(changes: readonly ClusterChange[]): AffectedObjects {
   const services = new Set<string>()
   const nodes = new Set<string>()
   for (const change of changes) {

@@ -82,10 +82,10 @@ function listen(
   return {
     [Symbol.asyncIterator]() {
       const stop = new AbortController()
-      const either = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal])
+      const combinedSignal = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal])
       const open = async (): Promise<AsyncIterator<unknown>> => {
-        const channel = connection.current() ?? (await connection.channel(either))
-        return channel.listen(name, method, input, either)[Symbol.asyncIterator]()
+        const channel = connection.current() ?? (await connection.channel(combinedSignal))
+        return channel.listen(name, method, input, combinedSignal)[Symbol.asyncIterator]()
       }
       let inner: Promise<AsyncIterator<unknown>> | null = null
       return {

@@ -40,8 +40,8 @@ export function useClusterStore(): ClusterStore {
 export function useLiveCluster(connectionId: string): ClusterStore | null {
   const api = useApi()
   const { list } = useConnections()
-  const known = list?.some((each) => each.connection.id === connectionId) ?? false
-  const store = useMemo(() => (known ? api.cluster(connectionId) : null), [api, connectionId, known])
+  const isKnown = list?.some((each) => each.connection.id === connectionId) ?? false
+  const store = useMemo(() => (isKnown ? api.cluster(connectionId) : null), [api, connectionId, isKnown])
   useEffect(() => store?.acquire(), [store])
   return store
 }
@@ -57,7 +57,7 @@ export function useClusterSelect<T>(
   isEqual: (a: T, b: T) => boolean = Object.is,
 ): T {
   const store = useClusterStore()
-  const [stabilize] = useState(() => keepEqual(isEqual))
+  const [stabilize] = useState(() => createStabilizer(isEqual))
   // React calls `get` repeatedly, so memoize the selector to run once per snapshot.
   const get = useMemo(() => {
     const selected = memoize(select)
@@ -67,7 +67,7 @@ export function useClusterSelect<T>(
 }
 
 /** Returns the previous value while new values equal it, so that React sees no change. */
-function keepEqual<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
+function createStabilizer<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   let previous: { readonly value: T } | null = null
   return (value) => {
     if (previous === null || !isEqual(previous.value, value)) previous = { value }
@@ -113,7 +113,7 @@ export function useClusterSnapshots(): readonly ClusterSnapshot[] {
       for (const release of releases) release()
     }
   }, [stores])
-  const [stabilize] = useState(() => keepEqual<readonly ClusterSnapshot[]>(sameItems))
+  const [stabilize] = useState(() => createStabilizer<readonly ClusterSnapshot[]>(sameItems))
   const subscribe = useMemo(
     () => (listener: () => void) => {
       const unsubscribes = stores.map((store) => store.subscribe(listener))

@@ -40,7 +40,7 @@ export interface ClusterStoreDeps {
   readonly onChanges: (connectionId: string, changes: readonly ClusterChange[]) => void
 }
 
-const LINGER_MS = 60_000
+const IDLE_CLOSE_DELAY_MS = 60_000
 /** A large swarm loads in hundreds of chunks, and rendering each of them would block the UI. */
 const LOADING_THROTTLE_MS = 300
 
@@ -51,9 +51,9 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   let listedLink = deps.link
   let state: SnapshotState = emptySnapshot
   let streamError: AppErrorData | null = null
-  let users = 0
+  let refCount = 0
   let stopFollowing: (() => void) | null = null
-  let linger: ReturnType<typeof setTimeout> | undefined
+  let closeTimer: ReturnType<typeof setTimeout> | undefined
 
   const snapshot = liveValue<ClusterSnapshot>(buildSnapshot())
   const publish = () => snapshot.set(buildSnapshot())
@@ -113,15 +113,15 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
     get: snapshot.get,
     subscribe: snapshot.subscribe,
     acquire() {
-      users += 1
-      clearTimeout(linger)
+      refCount += 1
+      clearTimeout(closeTimer)
       follow()
-      let held = true
+      let isAcquired = true
       return () => {
-        if (!held) return
-        held = false
-        users -= 1
-        if (users === 0) linger = setTimeout(unfollow, LINGER_MS)
+        if (!isAcquired) return
+        isAcquired = false
+        refCount -= 1
+        if (refCount === 0) closeTimer = setTimeout(unfollow, IDLE_CLOSE_DELAY_MS)
       }
     },
     setConnection(next, link) {
@@ -136,7 +136,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
       follow()
     },
     close() {
-      clearTimeout(linger)
+      clearTimeout(closeTimer)
       unfollow()
       batch.close()
       unsubscribeTransport()

@@ -16,7 +16,7 @@ export function frameBatch<T>(
   apply: (items: readonly T[]) => void,
   getDelayMs: () => number = () => 0,
 ): FrameBatch<T> {
-  let waiting: T[] = []
+  let pendingItems: T[] = []
   let frame = 0
   let timer: ReturnType<typeof setTimeout> | undefined
 
@@ -24,13 +24,13 @@ export function frameBatch<T>(
     cancelAnimationFrame(frame)
     clearTimeout(timer)
     timer = undefined
-    const items = waiting
-    waiting = []
+    const items = pendingItems
+    pendingItems = []
     if (items.length > 0) apply(items)
   }
   return {
     add(item) {
-      waiting.push(item)
+      pendingItems.push(item)
       if (timer !== undefined) return
       const delayMs = getDelayMs()
       if (delayMs === 0) frame = requestAnimationFrame(flush)
@@ -39,7 +39,7 @@ export function frameBatch<T>(
     close() {
       cancelAnimationFrame(frame)
       clearTimeout(timer)
-      waiting = []
+      pendingItems = []
     },
   }
 }

@@ -48,7 +48,7 @@ export interface MetricsStoreDeps {
 export const TREND_WINDOW_MS = 15 * 60_000
 const THROTTLE_MS = 10_000
 /** Keeps the stream open during navigation. */
-const LINGER_MS = 5_000
+const IDLE_CLOSE_DELAY_MS = 5_000
 
 export const noMetrics: LiveMetrics = {
   nodes: new Map(),
@@ -65,9 +65,9 @@ export const noMetrics: LiveMetrics = {
 export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): MetricsStore {
   const metrics = liveValue(noMetrics)
   const throttled = liveValue(noMetrics)
-  let listeners = 0
+  let listenerCount = 0
   let stopFollowing: (() => void) | null = null
-  let linger: ReturnType<typeof setTimeout> | undefined
+  let closeTimer: ReturnType<typeof setTimeout> | undefined
 
   function accept(reading: ClusterMetrics): void {
     const next = withReading(metrics.get(), reading, Date.now())
@@ -80,12 +80,12 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
     stopFollowing = null
   }
 
-  const whileListening =
+  const withSharedStream =
     (subscribe: LiveValue<LiveMetrics>['subscribe']): LiveValue<LiveMetrics>['subscribe'] =>
     (listener) => {
       const unsubscribe = subscribe(listener)
-      listeners += 1
-      clearTimeout(linger)
+      listenerCount += 1
+      clearTimeout(closeTimer)
       stopFollowing ??= followStream({
         wire,
         open: watch,
@@ -94,28 +94,28 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
       })
       return () => {
         unsubscribe()
-        listeners -= 1
-        if (listeners > 0) return
-        linger = setTimeout(() => {
+        listenerCount -= 1
+        if (listenerCount > 0) return
+        closeTimer = setTimeout(() => {
           unfollow()
           onIdle?.()
-        }, LINGER_MS)
+        }, IDLE_CLOSE_DELAY_MS)
       }
     }
 
   return {
     get: metrics.get,
-    subscribe: whileListening(metrics.subscribe),
-    throttled: { get: throttled.get, subscribe: whileListening(throttled.subscribe) },
+    subscribe: withSharedStream(metrics.subscribe),
+    throttled: { get: throttled.get, subscribe: withSharedStream(throttled.subscribe) },
     close() {
-      clearTimeout(linger)
+      clearTimeout(closeTimer)
       unfollow()
     },
   }
 }
 
 /** @param now the current time on the renderer's clock */
-export function withReading(before: LiveMetrics, reading: ClusterMetrics, now: number): LiveMetrics {
+export function withReading(previousMetrics: LiveMetrics, reading: ClusterMetrics, now: number): LiveMetrics {
   const at = Date.parse(reading.at)
   return {
     nodes: new Map(reading.nodes.map((each) => [each.nodeId, each])),
@@ -124,9 +124,10 @@ export function withReading(before: LiveMetrics, reading: ClusterMetrics, now: n
     missing: new Map(reading.missing.map((each) => [each.nodeId, each.error])),
     trends: new Map([
       // Keep the trends of nodes that are missing from this sample.
-      ...before.trends,
+      ...previousMetrics.trends,
       ...reading.nodes.map(
-        (node) => [node.nodeId, withPoint(before.trends.get(node.nodeId) ?? [], pointOf(node), at)] as const,
+        (node) =>
+          [node.nodeId, withPoint(previousMetrics.trends.get(node.nodeId) ?? [], pointOf(node), at)] as const,
       ),
     ]),
     at,

@@ -35,13 +35,13 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
 }: NodeScanOptions<T>): NodeScan<T> {
   const client = useClient()
   const { wire } = useApi()
-  const [round, setRound] = useState(0)
+  const [refreshCount, setRefreshCount] = useState(0)
   const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({
     reading: null,
     isReading: true,
     error: null,
   })
-  const changes = useOperations()
+  const finishedActionIds = useOperations()
     .filter(
       (each) =>
         each.connectionId === connectionId && each.endedAt !== null && each.action.kind.startsWith(changedBy),
@@ -49,28 +49,29 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     .map(({ id }) => id)
     .join()
   // Changes after a manual refresh or a finished action, which reruns the effect and starts a new scan.
-  const trigger = `${round} ${changes}`
+  const trigger = `${refreshCount} ${finishedActionIds}`
   useEffect(() => {
     const stop = new AbortController()
-    const onStart = (): void => setState((before) => ({ ...before, isReading: true }))
+    const onStart = (): void => setState((previous) => ({ ...previous, isReading: true }))
     const onResult = (next: T): void =>
       setState(({ reading }) => ({
         reading: pickVisibleResult(reading, next),
         isReading: !next.ended,
         error: null,
       }))
-    const fail = (error: AppErrorData): void => setState((before) => ({ ...before, isReading: false, error }))
+    const fail = (error: AppErrorData): void =>
+      setState((previous) => ({ ...previous, isReading: false, error }))
     const open = (signal: AbortSignal): AsyncIterable<T> => read(client, signal)
     void runScanLoop({ trigger, wire, read: open, intervalMs, onStart, onResult, fail }, stop.signal)
     return () => stop.abort()
   }, [client, wire, read, intervalMs, trigger])
-  return { ...state, again: () => setRound((before) => before + 1) }
+  return { ...state, again: () => setRefreshCount((previous) => previous + 1) }
 }
 
 /** Keeps the previous result until the next is complete, so that rows do not disappear during a refresh. */
-export function pickVisibleResult<T extends { readonly ended: boolean }>(before: T | null, next: T): T {
-  if (before === null || !before.ended || next.ended) return next
-  return before
+export function pickVisibleResult<T extends { readonly ended: boolean }>(previous: T | null, next: T): T {
+  if (previous === null || !previous.ended || next.ended) return next
+  return previous
 }
 
 interface ScanLoopOptions<T> {

@@ -1,6 +1,6 @@
 // Defines a CSS variable for each color role in light and dark mode, and maps Mantine's variables to them.
 import type { CSSVariablesResolver } from '@mantine/core'
-import { roles } from './roles.ts'
+import { roles } from './colorRoles.ts'
 
 type Scheme = 'light' | 'dark'
 

@@ -1,7 +1,7 @@
 // Colors for control variants. Mantine's autoContrast only checks the light shade, and would put white text on the dark
 // scheme's bright teal (2.3:1), so the variants use color roles explicitly.
 import { defaultVariantColorsResolver, type VariantColorsResolver } from '@mantine/core'
-import { role } from './roles.ts'
+import { role } from './colorRoles.ts'
 
 export const variantColorResolver: VariantColorsResolver = (input) => {
   const plain = '1px solid transparent'

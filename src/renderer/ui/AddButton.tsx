@@ -12,14 +12,14 @@ export interface AddButtonProps {
   readonly children: ReactNode
 }
 
-const fields = (): HTMLElement[] => [...document.querySelectorAll<HTMLElement>('input, textarea')]
+const findFields = (): HTMLElement[] => [...document.querySelectorAll<HTMLElement>('input, textarea')]
 
 export function AddButton({ onAdd, disabled = false, size = 'sm', children }: AddButtonProps) {
   const add = () => {
-    const before = new Set(fields())
+    const existingFields = new Set(findFields())
     flushSync(onAdd)
-    fields()
-      .find((field) => !before.has(field))
+    findFields()
+      .find((field) => !existingFields.has(field))
       ?.focus()
   }
   return (

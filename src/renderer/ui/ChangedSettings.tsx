@@ -14,7 +14,7 @@ export function ChangedSettings({ fields }: { readonly fields: readonly PlanFiel
     <ul className={classes.settings} aria-label="Changes">
       {fields.map((field) => {
         const kind = field.now === null ? 'added' : field.after === null ? 'removed' : 'changed'
-        const [now, after] = shortened(field)
+        const [now, after] = shortenValues(field)
         const [sign, label] = signs[kind]
         return (
           <li key={field.name} data-kind={kind}>
@@ -43,11 +43,14 @@ export function ChangedSettings({ fields }: { readonly fields: readonly PlanFiel
 }
 
 /** If only the image tag changed, shows just the tags. */
-function shortened({ name, now, after }: PlanField): readonly [string | null, string | null] {
+function shortenValues({ name, now, after }: PlanField): readonly [string | null, string | null] {
   if (name !== 'image' || now === null || after === null) return [now, after]
-  const [was, is] = [imageParts(now), imageParts(after)]
-  const isOther = was.registry !== is.registry || was.name !== is.name || was.tag === is.tag
-  return isOther
+  const [oldImage, newImage] = [imageParts(now), imageParts(after)]
+  const needsFullName =
+    oldImage.registry !== newImage.registry ||
+    oldImage.name !== newImage.name ||
+    oldImage.tag === newImage.tag
+  return needsFullName
     ? [now.replace(/@.*$/, ''), after.replace(/@.*$/, '')]
-    : [was.tag || 'latest', is.tag || 'latest']
+    : [oldImage.tag || 'latest', newImage.tag || 'latest']
 }

@@ -22,7 +22,7 @@ import classes from './ConfirmDialog.module.css'
 export interface ConfirmFormProps {
   readonly onClose: () => void
   /** Receives the typed name, or an empty string if none is required. */
-  readonly onConfirm: (typed: string) => void
+  readonly onConfirm: (enteredName: string) => void
   readonly intro?: ReactNode
   readonly consequences?: readonly Consequence[]
   /** The changed settings with their old and new values. */
@@ -82,15 +82,15 @@ export function ConfirmForm({
   children,
   hasField = false,
 }: ConfirmFormProps) {
-  const [typed, setTyped] = useState('')
+  const [enteredName, setEnteredName] = useState('')
   const footer = useDialogAnchor()
-  const isNamed = typedName === null || typed.trim() === typedName
-  const canConfirm = isNamed && !busy && !waiting && blocked === null
+  const isNameConfirmed = typedName === null || enteredName.trim() === typedName
+  const canConfirm = isNameConfirmed && !busy && !waiting && blocked === null
   // True if the user pressed Enter before the preview was ready.
   const [isQueued, setQueued] = useState(false)
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    if (canConfirm) onConfirm(typed)
+    if (canConfirm) onConfirm(enteredName)
   }
   // Browsers ignore Enter while the submit button is disabled.
   const queueEnter = (event: KeyboardEvent) => {
@@ -102,7 +102,7 @@ export function ConfirmForm({
   // A queued Enter never confirms a destructive action, because the user has not seen its preview.
   const shouldConfirm = isQueued && !pending && canConfirm && !destructive
   if (isQueued && !pending && !shouldConfirm) setQueued(false)
-  const confirmQueued = useEffectEvent(() => onConfirm(typed))
+  const confirmQueued = useEffectEvent(() => onConfirm(enteredName))
   useEffect(() => {
     if (shouldConfirm) confirmQueued()
   }, [shouldConfirm])
@@ -144,8 +144,8 @@ export function ConfirmForm({
               Type <code className={classes.typed}>{typedName}</code> to confirm
             </>
           }
-          value={typed}
-          onChange={(event) => setTyped(event.currentTarget.value)}
+          value={enteredName}
+          onChange={(event) => setEnteredName(event.currentTarget.value)}
           classNames={{ input: classes.mono ?? '' }}
           autoComplete="off"
           spellCheck={false}

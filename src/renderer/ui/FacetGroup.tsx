@@ -21,7 +21,7 @@ export interface FacetGroupProps {
   readonly total: number
 }
 
-const toggled = (selected: readonly string[], value: string): readonly string[] =>
+const toggleValue = (selected: readonly string[], value: string): readonly string[] =>
   selected.includes(value) ? selected.filter((each) => each !== value) : [...selected, value]
 
 /** An All button followed by one button per value. Several values can be selected. */
@@ -42,7 +42,7 @@ export function FacetGroup({ label, options, selected, onChange, total }: FacetG
           type="button"
           className={classes.facet}
           aria-pressed={selected.includes(option.value)}
-          onClick={() => onChange(toggled(selected, option.value))}
+          onClick={() => onChange(toggleValue(selected, option.value))}
         >
           {option.label} <span className={classes.count}>{formatCount(option.count)}</span>
         </button>
@@ -54,10 +54,10 @@ export function FacetGroup({ label, options, selected, onChange, total }: FacetG
 /** A checkbox menu for one property. Its border is dashed until a value is selected. */
 export function FacetMenu(facet: FacetChoice) {
   const { label, options, selected } = facet
-  const [only] = selected
+  const [firstSelected] = selected
   const value =
     selected.length === 1
-      ? (options().find((option) => option.value === only)?.label ?? only)
+      ? (options().find((option) => option.value === firstSelected)?.label ?? firstSelected)
       : selected.length
   return (
     <Facets label={label} value={selected.length === 0 ? null : value}>
@@ -125,7 +125,7 @@ function FacetItems({ options: read, selected, onChange }: FacetChoice) {
           rightSection={
             <span className={`${classes.count} ${classes.item}`}>{formatCount(option.count)}</span>
           }
-          onChange={() => onChange(toggled(selected, option.value))}
+          onChange={() => onChange(toggleValue(selected, option.value))}
         >
           {option.label}
         </Menu.CheckboxItem>

@@ -5,7 +5,7 @@ import type { TaskPhase } from '../../shared/model/task.ts'
 import { HoneycombCell } from './HoneycombCell.tsx'
 import { layoutHoneycomb, hexagonPath } from './hexagon.ts'
 import { PhaseBar } from './PhaseBar.tsx'
-import { countPhases, phaseSummary } from './phases.ts'
+import { countPhases, phaseSummary } from './taskPhases.ts'
 import classes from './Honeycomb.module.css'
 
 export interface HoneycombTask {

@@ -1,7 +1,7 @@
 // The legend for a honeycomb, with a count for each phase that occurs. Shown in the panel header.
 import { HoneycombCell } from './HoneycombCell.tsx'
 import { formatCount } from './format.ts'
-import { phaseOrder, type PhaseCounts } from './phases.ts'
+import { phaseOrder, type PhaseCounts } from './taskPhases.ts'
 import { phaseLabels } from './status.ts'
 import classes from './Honeycomb.module.css'
 

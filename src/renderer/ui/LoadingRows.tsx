@@ -12,10 +12,10 @@ export interface LoadingRowsProps {
 const widths = [96, 74, 110, 86, 102] as const
 
 export function LoadingRows({ label, rows = 5 }: LoadingRowsProps) {
-  const isLate = useDelayElapsed(150)
+  const hasElapsed = useDelayElapsed(150)
   return (
     <div role="status" aria-label={label} className={classes.loading}>
-      {isLate && (
+      {hasElapsed && (
         <>
           <div aria-hidden="true">
             {Array.from({ length: rows }, (_, index) => (
@@ -37,10 +37,10 @@ export function LoadingRows({ label, rows = 5 }: LoadingRowsProps) {
 }
 
 function useDelayElapsed(ms: number): boolean {
-  const [isLate, setLate] = useState(false)
+  const [hasElapsed, setElapsed] = useState(false)
   useEffect(() => {
-    const timer = setTimeout(() => setLate(true), ms)
+    const timer = setTimeout(() => setElapsed(true), ms)
     return () => clearTimeout(timer)
   }, [ms])
-  return isLate
+  return hasElapsed
 }

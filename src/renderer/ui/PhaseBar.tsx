@@ -1,5 +1,5 @@
 // A stacked bar of task phases, used if there are too many tasks for a honeycomb.
-import { phaseOrder, phaseSummary, type PhaseCounts } from './phases.ts'
+import { phaseOrder, phaseSummary, type PhaseCounts } from './taskPhases.ts'
 import classes from './Honeycomb.module.css'
 
 export interface PhaseBarProps {

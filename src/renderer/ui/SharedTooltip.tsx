@@ -14,9 +14,9 @@ export function SharedTooltip() {
     const show = ({ target }: Event) => {
       const found = target instanceof Element ? target.closest<HTMLElement>('[data-tip]') : null
       const text = found?.dataset['tip'] ?? ''
-      setTip((before) => {
+      setTip((previous) => {
         if (found === null || text === '') return null
-        return before?.target === found && before.text === text ? before : { target: found, text }
+        return previous?.target === found && previous.text === text ? previous : { target: found, text }
       })
     }
     const hide = () => setTip(null)

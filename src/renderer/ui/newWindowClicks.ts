@@ -15,8 +15,9 @@ export function handleNewWindowClicks(): () => void {
 }
 
 function openInNewWindow(event: MouseEvent): void {
-  const isWanted = event.type === 'click' ? event.ctrlKey || event.metaKey : event.button === MIDDLE_BUTTON
-  const page = isWanted ? findPage(event) : undefined
+  const isNewWindowClick =
+    event.type === 'click' ? event.ctrlKey || event.metaKey : event.button === MIDDLE_BUTTON
+  const page = isNewWindowClick ? findPage(event) : undefined
   if (page === undefined) return
   event.preventDefault()
   event.stopPropagation()

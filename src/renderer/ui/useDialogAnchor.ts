@@ -18,22 +18,25 @@ export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
     const setAnchor = ({ target }: Event): void => {
       if (target instanceof Element) anchor = { element: target, top: topOf(target) }
     }
-    let lifted = 0
+    let totalShift = 0
     const observer = new ResizeObserver(() => {
       if (anchor?.element.isConnected === false) anchor = null
-      const moved = footer.matches(':hover')
+      const displacement = footer.matches(':hover')
         ? topOf(footer) - footerTop
         : anchor === null
           ? 0
           : topOf(anchor.element) - anchor.top
-      const scrolled = dialog.scrollTop
-      dialog.scrollTop += moved
-      const rest = moved - (dialog.scrollTop - scrolled)
+      const previousScrollTop = dialog.scrollTop
+      dialog.scrollTop += displacement
+      const remainingShift = displacement - (dialog.scrollTop - previousScrollTop)
       const { top, bottom } = dialog.getBoundingClientRect()
-      const shift = Math.max(Math.min(rest, top - MARGIN_PX), bottom + MARGIN_PX - window.innerHeight)
+      const shift = Math.max(
+        Math.min(remainingShift, top - MARGIN_PX),
+        bottom + MARGIN_PX - window.innerHeight,
+      )
       if (shift !== 0) {
-        lifted += shift
-        dialog.style.translate = `0 ${-lifted}px`
+        totalShift += shift
+        dialog.style.translate = `0 ${-totalShift}px`
       }
       footerTop = topOf(footer)
       if (anchor !== null) anchor = { ...anchor, top: topOf(anchor.element) }

@@ -1,9 +1,17 @@
 // The stack file schema for versions 3.0 to 3.13, used for validation, completion and hover help.
 import { configKeys, networkKeys, secretKeys, volumeKeys } from './objectKeys.ts'
 import { serviceKeys } from './serviceKeys.ts'
-import { type ComposeKey, type EitherShape, key, map, type MapShape, type Shape, text } from './shape.ts'
+import {
+  type ComposeKey,
+  type EitherShape,
+  key,
+  map,
+  type MapShape,
+  type Shape,
+  text,
+} from './schemaShapes.ts'
 
-export type { ComposeKey } from './shape.ts'
+export type { ComposeKey } from './schemaShapes.ts'
 
 /** A file without a version uses this 3.x version. */
 export const LATEST_MINOR_VERSION = 13

@@ -11,7 +11,7 @@ import {
   text,
   suggested,
   integer,
-} from './shape.ts'
+} from './schemaShapes.ts'
 
 const updateKeys = (verb: string, extraAction: string): readonly ComposeKey[] => [
   key('parallelism', integer, `How many tasks are ${verb} at a time; 0 means all at once.`),

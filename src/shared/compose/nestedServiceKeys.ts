@@ -16,7 +16,7 @@ import {
   textOrNumber,
   suggested,
   integer,
-} from './shape.ts'
+} from './schemaShapes.ts'
 
 export const command: Shape = either(text, list(text))
 

@@ -11,7 +11,7 @@ import {
   text,
   textOrNumber,
   suggested,
-} from './shape.ts'
+} from './schemaShapes.ts'
 
 const externalDoc = 'Whether the resource already exists and is managed outside this stack.'
 const external = (open: boolean) =>

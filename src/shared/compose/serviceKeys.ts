@@ -16,7 +16,7 @@ import {
   suggested,
   integer,
   integerOrText,
-} from './shape.ts'
+} from './schemaShapes.ts'
 import {
   command,
   credentialSpec,

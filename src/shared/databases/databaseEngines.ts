@@ -1,6 +1,6 @@
 // Images, versions and connection details of the databases that can be added to an app.
 import { z } from 'zod'
-import { byName } from '../text/byName.ts'
+import { byName } from '../text/naturalSort.ts'
 import { databaseTags } from '../imageTags.ts'
 
 export const databaseEngine = z.enum(['postgres', 'mariadb', 'redis', 'mongodb'])

@@ -1,6 +1,6 @@
 // Explains why a service's tasks cannot be placed: checks every node against every rule, lists the closest
 // matches first and suggests fixes.
-import { byName } from '../text/byName.ts'
+import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/node.ts'

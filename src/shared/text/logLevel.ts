@@ -26,24 +26,27 @@ const levelsByName: Readonly<Record<string, LogLevel>> = {
 }
 const names = Object.keys(levelsByName).join('|')
 /** `level=warn`, `"level":"error"`, `severity: INFO`. */
-const labeled = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
+const labeledLevelPattern = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
 /** An uppercase or bracketed level near the start of the line: `[error]`, `ERROR:`, `WARN `. */
-const bare = new RegExp(`(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`)
+const bareLevelPattern = new RegExp(
+  `(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`,
+)
 const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
 /** `Error: no such file`, `warning: the disk is nearly full`. */
-const leading = new RegExp(`^(${names}):\\s`, 'i')
+const leadingLevelPattern = new RegExp(`^(${names}):\\s`, 'i')
 /** pino and bunyan write numbers: 10 trace … 60 fatal. */
-const numbered = /"level":\s*(\d0)\b/
+const numericLevelPattern = /"level":\s*(\d0)\b/
 const MAX_SCAN_LENGTH = 160
 
 /** @param text a log line without its line ending */
 export function logLevel(text: string): LogLevel {
   const head = text.length > MAX_SCAN_LENGTH ? text.slice(0, MAX_SCAN_LENGTH) : text
-  const named = labeled.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leading.exec(head)?.[1]
+  const named =
+    labeledLevelPattern.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leadingLevelPattern.exec(head)?.[1]
   if (named !== undefined) return levelsByName[named.toLowerCase()] ?? 'none'
-  const number = numbered.exec(head)?.[1]
+  const number = numericLevelPattern.exec(head)?.[1]
   if (number !== undefined) return fromNumber(Number(number))
-  const match = bare.exec(head)
+  const match = bareLevelPattern.exec(head)
   const word = match?.[1] ?? match?.[2]
   if (word !== undefined) return levelsByName[word.toLowerCase()] ?? 'none'
   return 'none'

@@ -1,5 +1,5 @@
 // Runs actions without an app, using the tools that a test supplies.
-import { bindTools } from '../../main/core/actions/define.ts'
+import { bindTools } from '../../main/core/actions/defineAction.ts'
 import type { ActionTools } from '../../main/core/actions/tools.ts'
 import { alwaysOnActions } from '../../main/features/alwaysOn/actions.ts'
 import { appActions } from '../../main/features/apps/actions.ts'
@@ -16,7 +16,7 @@ import { stackActions } from '../../main/features/stacks/actions.ts'
 import { standaloneActions } from '../../main/features/standalone/actions.ts'
 import { storageActions } from '../../main/features/storage/actions.ts'
 import { taskActions } from '../../main/features/tasks/actions.ts'
-import { createActionRegistry } from '../../main/features/operations/registry.ts'
+import { createActionRegistry } from '../../main/features/operations/actionRegistry.ts'
 import { toolsWith } from './toolsFixture.ts'
 
 const table = bindTools(

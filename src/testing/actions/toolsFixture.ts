@@ -1,14 +1,14 @@
 // Action tools for tests. By default, they connect to nothing and store nothing.
 import { PendingPlans } from '../../main/features/stacks/pendingPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
-import { stackFileTools } from '../../main/features/stacks/stackFile.ts'
+import { stackFileTools } from '../../main/features/stacks/syncStackFile.ts'
 import type { AlwaysOnTools } from '../../main/features/alwaysOn/tools.ts'
-import type { AppTools } from '../../main/features/apps/tools.ts'
-import type { BackupTools } from '../../main/features/backups/tools.ts'
-import type { ClusterTools } from '../../main/features/cluster/tools.ts'
-import type { NodeTools } from '../../main/features/nodes/tools.ts'
-import type { SetupTools } from '../../main/features/setup/tools.ts'
-import type { ProjectTools } from '../../main/features/standalone/tools.ts'
+import type { AppTools } from '../../main/features/apps/appTools.ts'
+import type { BackupTools } from '../../main/features/backups/backupTools.ts'
+import type { ClusterTools } from '../../main/features/cluster/clusterTools.ts'
+import type { NodeTools } from '../../main/features/nodes/nodeTools.ts'
+import type { SetupTools } from '../../main/features/setup/setupTools.ts'
+import type { ProjectTools } from '../../main/features/standalone/projectTools.ts'
 
 export type AllTools = AlwaysOnTools &
   AppTools &

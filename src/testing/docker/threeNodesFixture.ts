@@ -15,7 +15,7 @@ import { openStore, type Store } from '../../main/core/store/store.ts'
 import { emptyClusterState, type ClusterState } from '../../main/core/state/clusterState.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../engine/fakeEngine.ts'
 import { connected, sampleInfo, sampleNode } from '../state/samples.ts'
-import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
+import { AllNodeLinks } from '../../main/core/nodeLinks/nodeLinkManager.ts'
 import type { CurrentRoute } from '../../main/core/nodeLinks/nodeRoutes.ts'
 
 export const never = new AbortController().signal

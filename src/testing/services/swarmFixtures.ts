@@ -3,7 +3,7 @@ import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import { sampleNode, sampleService, sampleTask } from '../shared/samples.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { specFacts, type SpecFacts } from '../../main/features/services/specFacts.ts'
+import { specFacts, type SpecFacts } from '../../main/features/services/specSummary.ts'
 
 export const nodeOf = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>
   sampleNode({ id: `id-${hostname}`, hostname, address: `${hostname}.lab`, ...overrides })

@@ -2,7 +2,7 @@
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FollowPlan } from './acceptedAction.ts'
-import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './deadlines.ts'
+import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './timeouts.ts'
 import { followCaRotation } from './followCaRotation.ts'
 import { followDrain } from './followDrain.ts'
 import { followRemoval } from './followRemoval.ts'

@@ -1,6 +1,6 @@
 // Follows a removed service until its last task is gone.
 import type { Task } from '../../../shared/model/task.ts'
-import { TASK_STOP_TIMEOUT_MS } from './deadlines.ts'
+import { TASK_STOP_TIMEOUT_MS } from './timeouts.ts'
 import { readTasks } from './readTasks.ts'
 import type { Follower, FollowStatus } from './follower.ts'
 import { onNodes } from './taskProblems.ts'

@@ -3,7 +3,7 @@ import type { OperationState } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { PULL_ALLOWANCE_MS } from './deadlines.ts'
+import { PULL_ALLOWANCE_MS } from './timeouts.ts'
 
 export interface FollowStatus {
   /** `running` while there is more to wait for. */

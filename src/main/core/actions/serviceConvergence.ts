@@ -7,7 +7,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { findCompletedTasks } from '../state/health/completedTasks.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
-import { formatTimeout, STALL_TIMEOUT_MS } from './deadlines.ts'
+import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
 import { StallTimer, type FollowStatus } from './follower.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
@@ -121,10 +121,11 @@ export class ServiceConvergence {
   /** Why the new version did not start, based on the task that Docker names or else the last failed task. */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause
-    const named = /\btask (\w+)/.exec(service.update.message)?.[1]
+    const namedTaskId = /\btask (\w+)/.exec(service.update.message)?.[1]
     const failed = tried.filter(({ phase }) => phase === 'failed')
     const task =
-      tried.find(({ id }) => id === named) ?? failed.toSorted((a, b) => b.since.localeCompare(a.since))[0]
+      tried.find(({ id }) => id === namedTaskId) ??
+      failed.toSorted((a, b) => b.since.localeCompare(a.since))[0]
     this.#cause = task === undefined ? null : explainTaskFailure(task, service, nodes)
     return this.#cause
   }
@@ -146,17 +147,17 @@ export class ServiceConvergence {
         snapshot.monitorMs,
         this.#failed.size > 0 ? MIN_STABLE_AFTER_FAILURE_MS : MIN_STABLE_MS,
       )
-      const left =
+      const remainingMs =
         confirmed || counts.runningTasks === '' ? 0 : stableMs - (snapshot.nowMs - this.#settledSince)
       const isUpdating = state === 'updating' || state === 'rollback_started'
-      if (left <= 0 && !isUpdating)
+      if (remainingMs <= 0 && !isUpdating)
         return finalStatus('converged', counts, describeConverged(snapshot, counts))
       const down = isUpdating ? findDownNodes(snapshot) : null
       if (down !== null) return runningStatus(counts, `Waiting: ${down}`)
-      const watching = isUpdating
+      const monitoringMessage = isUpdating
         ? `All tasks ${counts.stateLabel}; Docker is still monitoring the update`
-        : `All tasks ${counts.stateLabel}; waiting ${Math.ceil(left / 1000)} s to verify that they are stable`
-      return runningStatus(counts, watching)
+        : `All tasks ${counts.stateLabel}; waiting ${Math.ceil(remainingMs / 1000)} s to verify that they are stable`
+      return runningStatus(counts, monitoringMessage)
     }
     this.#settledSince = null
     const failure = this.#failure(snapshot, counts)
@@ -173,12 +174,14 @@ export class ServiceConvergence {
     const why = counts.why ?? 'the tasks are not starting'
     // During an update, Docker applies the service's failure action.
     if (state === 'updating' || state === 'rollback_started') return null
-    const open = [...this.#failed.values()].filter((task) => !counts.completedSlots.has(getSlotKey(task)))
-    const perSlot = Map.groupBy(open, getSlotKey)
-    const worst = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
-    if (worst >= MAX_FAILURES_PER_SLOT) return `Its tasks keep failing: ${why}`
+    const unresolvedFailures = [...this.#failed.values()].filter(
+      (task) => !counts.completedSlots.has(getSlotKey(task)),
+    )
+    const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
+    const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
+    if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `Its tasks keep failing: ${why}`
     const waiting = snapshot.tasks.some((task) => task.phase === 'starting' || task.phase === 'pending')
-    if (open.length === 0 || waiting) this.#abandonedSince = null
+    if (unresolvedFailures.length === 0 || waiting) this.#abandonedSince = null
     else this.#abandonedSince ??= snapshot.nowMs
     const abandoned =
       this.#abandonedSince !== null && snapshot.nowMs - this.#abandonedSince >= ABANDONED_AFTER_MS
@@ -195,19 +198,19 @@ export class ServiceConvergence {
     for (const task of snapshot.tasks) {
       if (task.phase !== 'failed' || this.#earlierFailures.has(task.id) || this.#failed.has(task.id)) continue
       this.#failed.set(task.id, task)
-      const on = task.nodeId === null ? '' : ` on ${nodes.get(task.nodeId)?.hostname ?? task.nodeId}`
-      log.push(`${task.name} ${task.state}${on}: ${task.error ?? task.message}`)
+      const nodeSuffix = task.nodeId === null ? '' : ` on ${nodes.get(task.nodeId)?.hostname ?? task.nodeId}`
+      log.push(`${task.name} ${task.state}${nodeSuffix}: ${task.error ?? task.message}`)
     }
     const reachable = snapshot.tasks.filter(
       ({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down',
     )
-    const wanted = reachable.filter(
+    const activeTasks = reachable.filter(
       ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
     )
-    const running = new Set(wanted.filter(({ phase }) => phase === 'running').map(getSlotKey)).size
+    const running = new Set(activeTasks.filter(({ phase }) => phase === 'running').map(getSlotKey)).size
     // Includes nodes that have gone down since, because completed tasks are not rescheduled.
     const completed = new Set(findCompletedTasks(service, snapshot.tasks).map(getSlotKey))
-    const slots = new Set([...wanted.map(getSlotKey), ...completed]).size
+    const slots = new Set([...activeTasks.map(getSlotKey), ...completed]).size
     const total = service.mode.kind === 'replicated' ? service.mode.replicas : slots
     const done = running + completed.size
     const stopping = reachable.filter(({ phase }) => phase === 'stopping').length
@@ -219,7 +222,7 @@ export class ServiceConvergence {
       idleMs: this.#stall.check(key, snapshot.nowMs, reachable),
       why: missing ? describeTaskProblem(snapshot) : null,
       settled: !missing && running <= total && stopping === 0,
-      runningTasks: wanted
+      runningTasks: activeTasks
         .map(({ id }) => id)
         .sort()
         .join(),

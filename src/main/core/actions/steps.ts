@@ -2,7 +2,7 @@
 // Running the same steps again resumes the action, because each step first checks whether it is already done.
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/model/operation.ts'
-import { RETRY_TIMEOUT_MS, unreachableError } from './deadlines.ts'
+import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
 import { isTransientError, runFollower } from './follow.ts'
 import type { Follower, FollowStatus } from './follower.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -362,16 +362,16 @@ function withStateSummary(error: unknown, stateSummary: string): AppError {
 
 /** Returns a signal that aborts some time after `signal`, so that temporary changes are reverted after a stop. */
 function delayAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
-  const late = new AbortController()
+  const delayedController = new AbortController()
   let timer: NodeJS.Timeout | undefined
   const startTimer = (): void => {
-    timer = setTimeout(() => late.abort(), CLEANUP_TIMEOUT_MS)
+    timer = setTimeout(() => delayedController.abort(), CLEANUP_TIMEOUT_MS)
     timer.unref()
   }
   if (signal.aborted) startTimer()
   else signal.addEventListener('abort', startTimer, { once: true })
   return {
-    signal: late.signal,
+    signal: delayedController.signal,
     end: () => {
       signal.removeEventListener('abort', startTimer)
       clearTimeout(timer)

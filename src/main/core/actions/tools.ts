@@ -8,7 +8,7 @@ import type { ImageUses } from '../store/imageUses.ts'
 import type { ImageRegistry } from '../store/imageRegistry.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
-import type { ActionContext, PreviewBody } from './define.ts'
+import type { ActionContext, PreviewBody } from './defineAction.ts'
 
 /**
  * Dependencies available to every action. Features provide some of them through `Feature.tools`, so actions

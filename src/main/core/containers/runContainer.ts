@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/deadlines.ts'
+import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/timeouts.ts'
 import { isTransientError } from '../actions/follow.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { engineRequest } from '../docker/engineRequest.ts'

@@ -5,7 +5,7 @@ import type { LinkVia } from '../../../shared/model/connection.ts'
 import { createDockerClient } from './dockerClient.ts'
 import type { Engine } from './engine.ts'
 import { LinkAgent } from './linkAgent.ts'
-import { negotiate, ping } from './negotiate.ts'
+import { negotiate, ping } from './negotiateApiVersion.ts'
 import { retryOnce } from './retryOnce.ts'
 
 export interface EngineLink {

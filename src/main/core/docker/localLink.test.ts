@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
-import { openLocal } from './localLink.ts'
+import { openLocalConnection } from './localLink.ts'
 
 let folder = ''
 let path = ''
 const open = (env: Record<string, string> = { PATH: '' }) =>
-  openLocal(path, { env, platform: process.platform }, new AbortController().signal)
+  openLocalConnection(path, { env, platform: process.platform }, new AbortController().signal)
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-local-'))
   path = toSocketPath(join(folder, 'engine.sock'), process.platform)

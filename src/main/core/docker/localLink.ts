@@ -13,7 +13,7 @@ import { createSocketTracker } from './socketTracker.ts'
  * @param path for example /var/run/docker.sock or //./pipe/docker_engine
  * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.notAnEngine, docker.tooOld, docker.tooNew
  */
-export async function openLocal(
+export async function openLocalConnection(
   path: string,
   deps: Pick<LinkDeps, 'env' | 'platform'>,
   signal: AbortSignal,

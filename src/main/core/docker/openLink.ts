@@ -1,14 +1,14 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshEndpoint } from '../../../shared/model/connection.ts'
-import { runAttempt, type AttemptOptions } from './attempt.ts'
+import { runAttempt, type AttemptOptions } from './connectionAttempt.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { EngineLink } from './engineLink.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { openLocal } from './localLink.ts'
+import { openLocalConnection } from './localLink.ts'
 import { openSsh } from './engineOverSsh.ts'
 import { SshLink } from './sshLink.ts'
-import { openTls } from './tlsLink.ts'
+import { openTlsConnection } from './tlsLink.ts'
 
 /**
  * Connects, authenticates, locates the engine and negotiates the API version.
@@ -46,9 +46,9 @@ async function open(
 ): Promise<EngineLink> {
   switch (endpoint.kind) {
     case 'local':
-      return openLocal(endpoint.socket, deps, attempt.signal)
+      return openLocalConnection(endpoint.socket, deps, attempt.signal)
     case 'tls':
-      return openTls(endpoint, deps, attempt.signal)
+      return openTlsConnection(endpoint, deps, attempt.signal)
     case 'ssh':
       return openSsh(endpoint, secrets, deps, attempt)
     case 'demo': {
@@ -61,7 +61,7 @@ async function open(
           .close()
           .catch((error: unknown) => deps.log('warn', 'failed to stop the demo', { error: String(error) }))
       try {
-        const link = await openLocal(demo.socketPath, deps, attempt.signal, 'demo')
+        const link = await openLocalConnection(demo.socketPath, deps, attempt.signal, 'demo')
         return {
           ...link,
           close: (abrupt) => {

@@ -11,7 +11,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
-import { openTls } from './tlsLink.ts'
+import { openTlsConnection } from './tlsLink.ts'
 import { testConnection } from './testConnection.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-tls-'))
@@ -144,7 +144,7 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
   it('reports the earliest certificate expiry', async () => {
     const target = createEndpoint(await startEngine('server'))
     if (target.kind !== 'tls') throw new Error('no TLS')
-    const link = await openTls(target, deps, new AbortController().signal)
+    const link = await openTlsConnection(target, deps, new AbortController().signal)
     const days = (Date.parse(link.certificateUntil ?? '') - Date.now()) / 86_400_000
     link.close()
     expect(Math.round(days)).toBe(2)

@@ -15,7 +15,7 @@ import { createSocketTracker } from './socketTracker.ts'
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 
 /** @throws AppError tls.fileUnreadable, tls.mismatch, docker.unreachable, docker.notAnEngine, docker.tooOld, docker.tooNew */
-export async function openTls(
+export async function openTlsConnection(
   endpoint: TlsEndpoint,
   deps: Pick<LinkDeps, 'homeDir' | 'platform'>,
   signal: AbortSignal,

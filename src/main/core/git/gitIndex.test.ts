@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { contextFromFolder } from '../../features/images/buildContext.ts'
 import { createGitRunner, withClone } from './cloneGit.ts'
 import { validateGitAddress, parseRepositoryUrl } from './gitAddress.ts'
-import { mergeFiles } from '../../features/stacks/files/newestFiles.ts'
+import { mergeFiles } from '../../features/stacks/files/fetchNewestFiles.ts'
 import { readStackFolder } from '../../features/stacks/files/readStackFolder.ts'
 
 const { signal } = new AbortController()

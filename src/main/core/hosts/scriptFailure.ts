@@ -10,35 +10,35 @@ export function createNotStartedError(
   stderr: ScriptOutput,
 ): AppError {
   // Use only the last paragraph, because sudo may print its lecture before the first prompt.
-  const said = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
+  const errorOutput = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
   if (stdout.reachedShell() && asRoot) {
-    const sudo = classifySudoError(said)
+    const sudo = classifySudoError(errorOutput)
     return new AppError(
       'host.rootNeeded',
       sudo === 'refused'
         ? `${login} cannot run commands as root: sudo rejected the password.`
-        : `${login} cannot run commands as root: ${said === '' ? 'sudo gave no reason' : firstLine(said)}.`,
+        : `${login} cannot run commands as root: ${errorOutput === '' ? 'sudo gave no reason' : firstLine(errorOutput)}.`,
       {
-        details: { login, said, ...(sudo === null ? {} : { sudo }) },
+        details: { login, said: errorOutput, ...(sudo === null ? {} : { sudo }) },
       },
     )
   }
   return new AppError('host.noShell', `${login} can log in but cannot run commands.`, {
     hint: 'Give this user a regular shell without a forced command, or log in as another user.',
-    details: { login, said },
+    details: { login, said: errorOutput },
   })
 }
 
 /** @param code the exit code, or null if the command was killed by a signal */
 export const commandFailed = (login: string, code: number | null, stderr: string): AppError => {
-  const said = stderr.trim().slice(-2000)
-  const last = said.split('\n').at(-1)?.trim() ?? ''
+  const errorOutput = stderr.trim().slice(-2000)
+  const last = errorOutput.split('\n').at(-1)?.trim() ?? ''
   const outcome = code === null ? 'was killed by a signal' : `exited with status ${code}`
   return new AppError(
     'host.commandFailed',
     `A command on ${login} ${outcome}${last === '' ? '.' : `: ${last.replace(/\.$/, '')}.`}`,
     {
-      details: { login, code, said },
+      details: { login, code, said: errorOutput },
     },
   )
 }

@@ -7,7 +7,7 @@ import type { Engine } from '../docker/engine.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 import { ReorderBuffer } from './reorderBuffer.ts'
-import { toSortKey, type Line } from './lines.ts'
+import { toSortKey, type Line } from './lineReader.ts'
 import { getLogSource, openLog, toUnixSeconds, type LogRequest } from './openLog.ts'
 import { describeReadFailure, type LogEvent } from './readHistory.ts'
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FrameReader } from './frames.ts'
-import { LineReader, MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lines.ts'
+import { FrameReader } from './frameReader.ts'
+import { LineReader, MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lineReader.ts'
 import { ReorderBuffer, splitReady } from './reorderBuffer.ts'
 import { mergeByTime } from './mergeByTime.ts'
 import { simplifyManagerError } from './readHistory.ts'

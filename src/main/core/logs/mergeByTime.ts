@@ -1,6 +1,6 @@
 // Merges sorted logs. Each log is opened only when the merge reaches its start time and is read incrementally, so memory
 // use does not grow with the length of the logs.
-import { toSortKey, type Line } from './lines.ts'
+import { toSortKey, type Line } from './lineReader.ts'
 
 export interface TimedSource {
   /** A sort key. No line is older than this. */

@@ -5,8 +5,8 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestStream } from '../docker/readRequests.ts'
 import { toSwarmError } from '../docker/swarmError.ts'
-import { FrameReader } from './frames.ts'
-import { LineReader, type Line, type LineOrigin } from './lines.ts'
+import { FrameReader } from './frameReader.ts'
+import { LineReader, type Line, type LineOrigin } from './lineReader.ts'
 
 export interface LogRequest {
   readonly kind: 'service' | 'task' | 'container'

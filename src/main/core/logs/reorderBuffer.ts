@@ -1,7 +1,7 @@
 // Briefly holds live log lines so that lines from several nodes come out in time order. The buffer is bounded: writers
 // wait while it is full, which applies backpressure to Docker.
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
-import { toSortKey, type Line } from './lines.ts'
+import { toSortKey, type Line } from './lineReader.ts'
 
 export interface BufferedLine {
   readonly line: Line

@@ -1,6 +1,6 @@
 // Deduplicates lines that a reopened log stream repeats. Docker preserves order within one task and stream, so it is
 // enough to track the newest timestamp and the number of lines that have it.
-import { toSortKey, type Line } from './lines.ts'
+import { toSortKey, type Line } from './lineReader.ts'
 
 interface Newest {
   stamp: string

@@ -1,6 +1,6 @@
 // Connects to a cluster's nodes automatically whenever the cluster connects or reconnects.
 import { isLive } from '../../../shared/model/connection.ts'
-import type { AllNodeLinks, LinkedClusters } from './allNodeLinks.ts'
+import type { AllNodeLinks, LinkedClusters } from './nodeLinkManager.ts'
 
 /** Returns a function that stops watching. */
 export function connectNodes(
@@ -8,14 +8,14 @@ export function connectNodes(
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
   /** The `since` timestamp last handled for each connection, so that nodes are connected once per reconnect. */
-  const done = new Map<string, string>()
+  const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {
       const state = clusters.snapshot(id)
       if (!isLive(state)) continue
       const { since } = state.link
-      if (done.get(id) === since) continue
-      done.set(id, since)
+      if (lastHandledSince.get(id) === since) continue
+      lastHandledSince.set(id, since)
       links.connectAll(id)
     }
   })

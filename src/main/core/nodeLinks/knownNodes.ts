@@ -1,5 +1,5 @@
 // Persists a cluster's last known nodes and their routes, and keeps them in sync with the live cluster state.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeRoute } from '../../../shared/model/nodeLink.ts'

@@ -1,7 +1,7 @@
 // Watches when each node's certificate expires and whether it is signed by the swarm's current root CA.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'

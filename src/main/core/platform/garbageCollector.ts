@@ -20,7 +20,7 @@ export function limitHeapGrowth(): void {
  * Passes data through and regularly triggers a minor GC to free used buffers. Otherwise, V8 runs dozens of full
  * collections per gigabyte, which use more CPU than the backup itself.
  */
-export async function* collectingBuffers(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* withPeriodicGc(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0
   let isLarge = false
   try {

@@ -1,5 +1,5 @@
 // Groups services and networks by the label com.docker.stack.namespace. The Docker API has no stack objects.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSummary } from '../../../shared/contract/stacks.ts'
 import type { Network } from '../../../shared/model/network.ts'

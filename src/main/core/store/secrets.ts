@@ -99,12 +99,12 @@ export class Secrets {
 
   /** Switches to a keychain that became available after startup. Loads its secrets and saves newly entered ones. */
   async adopt(secretStore: SecretStore): Promise<void> {
-    const typed = [...this.#cache].flatMap(([owner, hops]) =>
+    const enteredSecrets = [...this.#cache].flatMap(([owner, hops]) =>
       [...hops].map(([hop, { secret }]) => ({ owner, hop, secret })),
     )
     this.#secretStore = secretStore
     await this.load()
-    for (const { owner, hop, secret } of typed) await this.save(owner, hop, secret)
+    for (const { owner, hop, secret } of enteredSecrets) await this.save(owner, hop, secret)
   }
 
   /** Owners whose secrets were saved with a publicly known key and now last only for this session. */

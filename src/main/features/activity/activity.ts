@@ -78,10 +78,10 @@ export class Activity {
   ): Promise<SwarmEvent[]> {
     const changed = new WakeableTimer()
     const stop = this.#listen(connectionId, () => changed.wake())
-    const until = AbortSignal.any([signal, AbortSignal.timeout(CATCH_UP_TIMEOUT_MS)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CATCH_UP_TIMEOUT_MS)])
     try {
-      while (!this.#caughtUp.has(connectionId) && !until.aborted)
-        await changed.wait(CATCH_UP_TIMEOUT_MS, until)
+      while (!this.#caughtUp.has(connectionId) && !deadline.aborted)
+        await changed.wait(CATCH_UP_TIMEOUT_MS, deadline)
     } finally {
       stop()
     }
@@ -100,17 +100,17 @@ export class Activity {
     filter: ActivityFilter,
     signal: AbortSignal,
   ): AsyncGenerator<SwarmEvent, void, undefined> {
-    const pulse = new WakeableTimer()
+    const timer = new WakeableTimer()
     const queue: SwarmEvent[] = []
     const stop = this.#listen(connectionId, (events) => {
       queue.push(...events.filter(({ actorName }) => filter.name === undefined || actorName === filter.name))
-      pulse.wake()
+      timer.wake()
     })
     try {
       if (filter.limit > 0) yield* this.list(connectionId, filter)
       while (!signal.aborted) {
         const event = queue.shift()
-        if (event === undefined) await pulse.wait(60_000, signal)
+        if (event === undefined) await timer.wait(60_000, signal)
         else yield event
       }
     } finally {

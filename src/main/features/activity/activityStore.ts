@@ -82,12 +82,12 @@ const spanRow = z.object({ since: z.number(), until: z.number() })
 
 export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
-  const written = new Map<string, number>()
-  const isDue = (id: string, size: number, every: number): boolean => {
+  const writeCounts = new Map<string, number>()
+  const isDue = (id: string, size: number, threshold: number): boolean => {
     // Always clean up on the first write, because the previous process may have exited before its cleanup.
-    const count = (written.get(id) ?? every) + size
-    written.set(id, count >= every ? 0 : count)
-    return count >= every
+    const count = (writeCounts.get(id) ?? threshold) + size
+    writeCounts.set(id, count >= threshold ? 0 : count)
+    return count >= threshold
   }
 
   const write = <T>(swarmId: string, size: number, work: () => T): T =>
@@ -145,7 +145,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     return changes > 0
   }
 
-  const kept = (swarmId: string, { id }: SwarmEvent): SwarmEvent =>
+  const readStoredEvent = (swarmId: string, { id }: SwarmEvent): SwarmEvent =>
     eventRow.parse(
       database.prepare('SELECT document FROM activity WHERE swarm_id = ? AND id = ?').get(swarmId, id),
     )
@@ -182,7 +182,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     return event
   }
 
-  const gapsIn = (swarmId: string, since: number): SwarmEvent[] => {
+  const findGaps = (swarmId: string, since: number): SwarmEvent[] => {
     const spans = database
       .prepare('SELECT since, until FROM watched_times WHERE swarm_id = ? ORDER BY since')
       .all(swarmId)
@@ -191,7 +191,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     let until: number | null = null
     for (const span of spans) {
       const isGap = until === null || span.since - until > MIN_GAP_MS
-      if (isGap && span.since >= since && (until !== null || since === 0)) gaps.push(gap(until, span.since))
+      if (isGap && span.since >= since && (until !== null || since === 0))
+        gaps.push(createGapEvent(until, span.since))
       until = Math.max(until ?? 0, span.until)
     }
     return gaps
@@ -202,7 +203,9 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
       events.length === 0
         ? []
         : write(swarmId, events.length, () =>
-            events.map((event) => (insertEvent(swarmId, event, 'IGNORE') ? event : kept(swarmId, event))),
+            events.map((event) =>
+              insertEvent(swarmId, event, 'IGNORE') ? event : readStoredEvent(swarmId, event),
+            ),
           ),
     addExits: (swarmId, all) => {
       const size = all.reduce((sum, { exits }) => sum + exits.length, 0)
@@ -232,7 +235,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
           .toReversed()
         const oldest = events[0]
         const from = events.length < limit || oldest === undefined ? since : Date.parse(oldest.at)
-        return [...events, ...gapsIn(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
+        return [...events, ...findGaps(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
       }),
     exitsOf: (swarmId) =>
       withStoreErrors('read the activity', () => {
@@ -303,7 +306,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
 }
 
 /** @param since null for the start of the history */
-function gap(since: number | null, until: number): SwarmEvent {
+function createGapEvent(since: number | null, until: number): SwarmEvent {
   return {
     id: `gap-${until}`,
     at: new Date(until).toISOString(),

@@ -1,5 +1,5 @@
 // Cluster-wide handlers. Statistics and health come from the live cluster state, so they need no extra reads.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { toStackResources, type OwnStacks } from '../../../shared/access/stackScope.ts'
@@ -18,20 +18,20 @@ export function clusterHandlers(
   clusters: ClusterReader,
   activity: Pick<Activity, 'list' | 'listAfterCatchUp' | 'watch'>,
 ): Handlers['cluster'] {
-  const synced = async (connectionId: string, signal: AbortSignal): Promise<ClusterState> => {
+  const getSyncedState = async (connectionId: string, signal: AbortSignal): Promise<ClusterState> => {
     await clusters.engine(connectionId, signal)
     return clusters.get(connectionId).feed.synced(signal)
   }
   const getVisibleState = async (
     { connectionId }: { readonly connectionId: string },
     { signal, caller }: HandlerContext,
-  ) => getStateForCaller(caller, await synced(connectionId, signal))
+  ) => getStateForCaller(caller, await getSyncedState(connectionId, signal))
   return {
     info: async ({ connectionId }, { signal }) =>
       readClusterInfo(await clusters.engine(connectionId, signal), signal),
     health: async (input, context) => clusterHealth(await getVisibleState(input, context)),
     singlePoints: async ({ connectionId }, { signal }) =>
-      getSinglePointsOfFailure(await synced(connectionId, signal)),
+      getSinglePointsOfFailure(await getSyncedState(connectionId, signal)),
     statistics: async (input, context) => clusterStatistics(await getVisibleState(input, context)),
     watch: ({ connectionId }, { signal, caller: { access } }) => {
       const { feed } = clusters.get(connectionId)
@@ -64,7 +64,7 @@ export function clusterHandlers(
     signal: AbortSignal,
   ): Promise<SwarmEvent[]> {
     try {
-      await synced(connectionId, signal)
+      await getSyncedState(connectionId, signal)
     } catch (error) {
       // The stored history is still readable while the cluster is unreachable.
       const recorded = activity.list(connectionId, filter)

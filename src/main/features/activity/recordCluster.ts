@@ -50,7 +50,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   const controller = new AbortController()
   const { signal } = controller
   const reportedExits = new Map<string, ReadonlySet<string>>()
-  let waiting: SwarmEvent[] = []
+  let pendingEvents: SwarmEvent[] = []
   let nodesBefore = feed.state.nodes
   let batchTimer: NodeJS.Timeout | null = null
   let exitTimer: NodeJS.Timeout | null = null
@@ -60,7 +60,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   let work = Promise.resolve()
 
   const clockSkewMs = (): number => (feed.state.info?.clockAhead ?? 0) * 1000
-  const swarm = (): string | null => feed.state.info?.swarmId ?? null
+  const getSwarmId = (): string | null => feed.state.info?.swarmId ?? null
   const enqueue = (step: () => void | Promise<void>): void => {
     work = work.then(step).catch((error: unknown) => {
       if (!signal.aborted) log('warn', 'Cluster activity could not be recorded', { error: String(error) })
@@ -83,14 +83,14 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   const stopListening = feed.onEvent((event) => {
     if (event === null) return enqueue(catchUp)
     if (!shouldRecord(event)) return
-    if (waiting.length === 0) nodesBefore = feed.state.nodes
-    waiting.push(event)
+    if (pendingEvents.length === 0) nodesBefore = feed.state.nodes
+    pendingEvents.push(event)
     batchTimer ??= setTimeout(() => {
       batchTimer = null
-      const events = waiting
-      waiting = []
+      const events = pendingEvents
+      pendingEvents = []
       enqueue(async () => {
-        const swarmId = swarm()
+        const swarmId = getSwarmId()
         if (swarmId !== null) add(swarmId, await addChangeDetails(swarmId, events, nodesBefore))
       })
     }, EVENT_BATCH_MS).unref()
@@ -127,7 +127,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   }
 
   function saveCheckpoint(): void {
-    const swarmId = swarm()
+    const swarmId = getSwarmId()
     if (swarmId === null || !feed.fresh) return
     if (watchedUntil === null) return enqueue(catchUp)
     const now = Date.now()
@@ -136,8 +136,8 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   }
 
   async function recordExits(): Promise<void> {
-    const fresh = collectNewExits(EXIT_SETTLE_MS)
-    const inspected = fresh.slice(0, MAX_INSPECTED_CONTAINERS).map(async (batch) => {
+    const newExits = collectNewExits(EXIT_SETTLE_MS)
+    const inspected = newExits.slice(0, MAX_INSPECTED_CONTAINERS).map(async (batch) => {
       // Inspect only the most recent exit of each service.
       const last = batch.exits.at(-1)
       if (last === undefined || !last.ran) return batch
@@ -152,32 +152,37 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
         return batch
       }
     })
-    writeExits([...(await Promise.all(inspected)), ...fresh.slice(MAX_INSPECTED_CONTAINERS)])
+    writeExits([...(await Promise.all(inspected)), ...newExits.slice(MAX_INSPECTED_CONTAINERS)])
   }
 
-  function writeExits(fresh: readonly NewExits[]): void {
-    const swarmId = swarm()
+  function writeExits(newExits: readonly NewExits[]): void {
+    const swarmId = getSwarmId()
     if (swarmId === null) return
-    const events = store.addExits(swarmId, fresh)
+    const events = store.addExits(swarmId, newExits)
     if (events.length > 0) notify(events)
   }
 
   /** Returns the unreported exits that are at least `minAgeMs` old. */
   function collectNewExits(minAgeMs: number): NewExits[] {
     const now = feed.now()
-    const fresh: NewExits[] = []
+    const newExits: NewExits[] = []
     let hasPending = false
     for (const [id, { list }] of feed.exitsOf) {
       const service = feed.state.services.get(id)
       const known = reportedExits.get(id)
-      const open = list.filter(({ taskId }) => known?.has(taskId) !== true)
-      if (service === undefined || open.length === 0) continue
-      const exits = open.filter((exit) => now - exit.at >= minAgeMs)
-      hasPending ||= exits.length < open.length
+      const unreportedExits = list.filter(({ taskId }) => known?.has(taskId) !== true)
+      if (service === undefined || unreportedExits.length === 0) continue
+      const exits = unreportedExits.filter((exit) => now - exit.at >= minAgeMs)
+      hasPending ||= exits.length < unreportedExits.length
       if (exits.length === 0) continue
-      const late = new Set(open.filter((exit) => !exits.includes(exit)).map(({ taskId }) => taskId))
-      reportedExits.set(id, new Set(list.map(({ taskId }) => taskId).filter((taskId) => !late.has(taskId))))
-      fresh.push({
+      const deferredTaskIds = new Set(
+        unreportedExits.filter((exit) => !exits.includes(exit)).map(({ taskId }) => taskId),
+      )
+      reportedExits.set(
+        id,
+        new Set(list.map(({ taskId }) => taskId).filter((taskId) => !deferredTaskIds.has(taskId))),
+      )
+      newExits.push({
         service,
         exits,
         clockSkewMs: clockSkewMs(),
@@ -190,19 +195,19 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
         exitTimer = null
         enqueue(recordExits)
       }, EXIT_CHECK_INTERVAL_MS).unref()
-    return fresh
+    return newExits
   }
 
   /** Imports the events that Docker still has, and reconstructs older changes from the current state. */
   async function catchUp(): Promise<void> {
-    const swarmId = swarm()
+    const swarmId = getSwarmId()
     if (swarmId === null) return
     watchedUntil = null
     const last = store.watchedUntil(swarmId)
     const { events, since } = await readPastEvents(engine(), signal)
     const known = since === null ? Date.now() : Date.parse(since) - clockSkewMs()
     const hasNoGap = last !== null && known <= last
-    if (!hasNoGap) add(swarmId, await changedBetween((last ?? 0) + clockSkewMs(), known + clockSkewMs()))
+    if (!hasNoGap) add(swarmId, await reconstructEvents((last ?? 0) + clockSkewMs(), known + clockSkewMs()))
     add(swarmId, await addChangeDetails(swarmId, events.filter(shouldRecord), null))
     await recordExits()
     const now = Date.now()
@@ -212,7 +217,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   }
 
   /** Events for the services and nodes most recently created or updated in this period (manager's clock). */
-  async function changedBetween(from: number, until: number): Promise<SwarmEvent[]> {
+  async function reconstructEvents(from: number, until: number): Promise<SwarmEvent[]> {
     const isInRange = (time: string): boolean => Date.parse(time) > from && Date.parse(time) < until
     const changed = [...feed.state.services.values()]
       .filter(({ updatedAt, createdAt }) => isInRange(updatedAt) || isInRange(createdAt))
@@ -247,23 +252,23 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     // PreviousSpec reveals only the last of several consecutive updates.
     const last = new Map(updates.map((event) => [event.actorId, event]))
     const raw = await readRawServices([...last.keys()].slice(-MAX_DIFFED_OBJECTS))
-    const isPlain = (event: SwarmEvent): boolean =>
+    const hasOnlyName = (event: SwarmEvent): boolean =>
       Object.keys(event.attributes).every((key) => key === 'name')
-    const nodesNow =
+    const currentNodes =
       nodes !== null &&
-      events.some((event) => event.type === 'node' && event.action === 'update' && isPlain(event))
+      events.some((event) => event.type === 'node' && event.action === 'update' && hasOnlyName(event))
         ? new Map((await listNodes(engine(), signal)).map((node) => [node.id, node]))
         : null
     return events.flatMap((event): SwarmEvent[] => {
-      if (event.type === 'node' && event.action === 'update' && isPlain(event)) {
-        const [before, after] = [nodes?.get(event.actorId), nodesNow?.get(event.actorId)]
+      if (event.type === 'node' && event.action === 'update' && hasOnlyName(event)) {
+        const [before, after] = [nodes?.get(event.actorId), currentNodes?.get(event.actorId)]
         if (before === undefined || after === undefined) return event.actorName === '' ? [] : [event]
         const changes = describeNodeChanges(before, after)
         return changes.length === 0 ? [] : [withChanges(event, changes)]
       }
       if (!isUpdate(event)) return [event]
       const changes = last.get(event.actorId) === event ? changesOf(raw.get(event.actorId)) : []
-      if (!isPlain(event))
+      if (!hasOnlyName(event))
         return [withChanges(event, changes.length > 0 ? changes : changesFromAttributes(event))]
       // Managers also update services internally, such as to assign a network address.
       const isNewChange = changes.length > 0 && changes.join() !== lastChanges(swarmId, event)

@@ -23,13 +23,13 @@ import {
 } from '../../../testing/state/samples.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
-import { WakeWatch } from '../../core/jobs/wakeWatch.ts'
+import { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import { createAlertStore, upsertRule, type AlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
 import { findFailures } from './failures.ts'
 import { isQuiet } from './notifier.ts'
 import type { SelfCheck } from './evaluateRules.ts'
-import { previewRule } from './preview.ts'
+import { previewRule } from './previewRule.ts'
 
 let folder = ''
 const servers: Server[] = []
@@ -114,7 +114,7 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
 /** Runs the real polling on fake timers. */
 function startPolling(): void {
   vi.useFakeTimers()
-  const wake = new WakeWatch(() => true, log)
+  const wake = new WakeDetector(() => true, log)
   // Stop the wake detector's timer, so that the alert timer fires first after a sleep.
   wake.close()
   const stop = alerts.start(() => true, wake)

@@ -12,10 +12,10 @@ import type {
 import { isOpenAndUnmuted, NO_CLUSTER } from '../../../shared/model/alert.ts'
 import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { WakeWatch } from '../../core/jobs/wakeWatch.ts'
+import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
 import { FAILURE_ALERT_DURATION_MS } from './failures.ts'
-import { buildDesktopNotification, type AlertNotification } from './message.ts'
+import { buildDesktopNotification, type AlertNotification } from './alertMessage.ts'
 import { missingAddressError, isStillGrouping, Notifier, type ClusterAlerts } from './notifier.ts'
 import {
   evaluateRules,
@@ -102,7 +102,7 @@ export class Alerts {
   }
 
   /** Starts polling, and returns a function that stops it. */
-  start(holdsLease: () => boolean, wake: Pick<WakeWatch, 'check' | 'onResume'>): () => void {
+  start(holdsLease: () => boolean, wake: Pick<WakeDetector, 'check' | 'onResume'>): () => void {
     const unsubscribe = wake.onResume(() => this.#restartWaiting())
     const stop = startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
@@ -203,10 +203,12 @@ export class Alerts {
     if (known?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
     const keepsUrl = kind === 'webhook' && target === ''
     if (kind === 'webhook' && !keepsUrl) await this.#deps.secrets.save(owners.alertChannel(id), 0, target)
-    const shown = keepsUrl ? known.target : displayTarget(kind, target)
+    const displayedTarget = keepsUrl ? known.target : displayTarget(kind, target)
     this.#deps.alertStore.updateSettings(({ rules, channels }) => ({
       rules: subscribeChannel(rules, id, ruleIds),
-      channels: channels.map((each) => (each.id === id ? { ...each, name, page, target: shown } : each)),
+      channels: channels.map((each) =>
+        each.id === id ? { ...each, name, page, target: displayedTarget } : each,
+      ),
     }))
     this.#notifier.resetBackoff(id)
   }
@@ -262,10 +264,10 @@ export class Alerts {
       // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
       return [{ ...each, isDue: cluster.demo || now - since >= each.rule.minutes * 60_000 }]
     })
-    const isLoss = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
+    const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
     for (const { key, details, finding, isDue } of pending) {
       // Service problems caused by a lost node fire together with the node's alert, not minutes later.
-      if (!isDue && !(isLoss && isIn(DEPENDENT_FINDINGS, finding))) continue
+      if (!isDue && !(isNodeLost && isIn(DEPENDENT_FINDINGS, finding))) continue
       this.#pendingSince.delete(scopedKey(key))
       alertStore.create(cluster.id, key, details, now)
     }
@@ -284,11 +286,11 @@ export class Alerts {
       if (rule?.on && now - clearedAt < RESOLVE_DELAY_MS) continue
       this.#clearedSince.delete(scopedKey(key))
       // A failure that expired without being fixed must not be announced as resolved.
-      const isOld =
+      const isExpired =
         rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
       // Downtime is reported after it is over, so there is nothing to resolve.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
-      alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isOld && !isDowntime)
+      alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
     }
     if (cluster.demo) return null
     const open = alertStore.listFiring(cluster.id)
@@ -330,15 +332,15 @@ export class Alerts {
       },
     })
     // Wait a minute, because the keychain may be slow to respond.
-    const unknown = this.rules()
+    const missingAddresses = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .map((channel) => toObservation(channel, missingAddressError(channel), 1))
-    const known = new Set(unknown.map(({ key }) => key))
+    const known = new Set(missingAddresses.map(({ key }) => key))
     const failed = this.#notifier
       .failures(clusterId)
       .map(({ channel, error }) => toObservation(channel, error, 0))
       .filter(({ key }) => !known.has(key))
-    return [...unknown, ...failed]
+    return [...missingAddresses, ...failed]
   }
 }
 

@@ -46,7 +46,7 @@ export function evaluateRules(
   const { state } = snapshot
   const isUnreachable = state.link.state === 'reconnecting' || (state.link.state === 'failed' && state.synced)
   const isConnected = state.link.state === 'connected' && state.problem === null && snapshot.health !== null
-  const used = createUsageLookup(snapshot, now)
+  const getUsage = createUsageLookup(snapshot, now)
   const active = rules
     .filter(({ on }) => on)
     .flatMap((rule) => {
@@ -56,7 +56,7 @@ export function evaluateRules(
       if (when.kind === 'self' || !isConnected) return []
       return (
         when.kind === 'figure'
-          ? observeUsage(rule, when, snapshot, used)
+          ? observeUsage(rule, when, snapshot, getUsage)
           : observeFindings(rule, when, snapshot)
       ).filter(({ details }) => isInRuleScope(rule, details, state))
     })
@@ -72,7 +72,7 @@ export function evaluateRules(
       return (
         when?.kind === 'figure' &&
         (state.nodes.has(subject) || state.services.has(subject)) &&
-        used(subject, when.figure) === null
+        getUsage(subject, when.figure) === null
       )
     },
   }
@@ -201,10 +201,10 @@ function observeUsage(
   rule: AlertRule,
   { of, figure: metric, over }: Condition<'figure'>,
   { state }: ClusterSnapshot,
-  used: UsageLookup,
+  getUsage: UsageLookup,
 ): Observation[] {
   return subjectsOf(of, state).flatMap((link): Observation[] => {
-    const percent = used(link.id, metric)
+    const percent = getUsage(link.id, metric)
     if (percent === null || percent < over) return []
     const usage = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${METRIC_LABELS[metric]}`
     return [
@@ -259,9 +259,9 @@ const highestUsage = memoize(
       const service = services.get(task.serviceId)
       if (service === undefined) continue
       for (const metric of ['cpu', 'memory'] as const) {
-        const used = getTaskUsagePercent(service, task, nodes, metric)
-        if (used !== null && used > (highest[metric].get(service.id) ?? -1))
-          highest[metric].set(service.id, used)
+        const getUsage = getTaskUsagePercent(service, task, nodes, metric)
+        if (getUsage !== null && getUsage > (highest[metric].get(service.id) ?? -1))
+          highest[metric].set(service.id, getUsage)
       }
     }
     return highest
@@ -281,8 +281,8 @@ export function getTaskUsagePercent(
     : toPercent(task.memoryUsed, task.memoryLimit ?? node?.memoryBytes ?? null)
 }
 
-const toPercent = (used: number | null, total: number | null): number | null =>
-  used === null || !total ? null : (100 * used) / total
+const toPercent = (getUsage: number | null, total: number | null): number | null =>
+  getUsage === null || !total ? null : (100 * getUsage) / total
 
 export function isInRuleScope(
   { only }: AlertRule,

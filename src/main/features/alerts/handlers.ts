@@ -4,7 +4,7 @@ import type { ChannelDraft } from '../../../shared/model/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { upsertRule, type AlertStore } from './alertStore.ts'
-import { previewRule, type PreviewDeps } from './preview.ts'
+import { previewRule, type PreviewDeps } from './previewRule.ts'
 import type { Metrics } from '../metrics/index.ts'
 
 export const alertsHandlers = (

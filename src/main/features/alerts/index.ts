@@ -14,10 +14,10 @@ import { trackUnhealthySince } from './unhealthySince.ts'
 import { alertResources } from '../../../shared/model/alert.ts'
 
 export type { AlertStore } from './alertStore.ts'
-export { splitCredentials } from './deliver.ts'
+export { splitCredentials } from './deliverMessage.ts'
 export { RULE_USER, type Failure } from './failures.ts'
 export { MAX_METRICS_AGE_MS, getTaskUsagePercent, type SelfCheck, type SelfChecks } from './evaluateRules.ts'
-export { getCapacity } from './preview.ts'
+export { getCapacity } from './previewRule.ts'
 export { defaultAlertRules } from './defaultRules.ts'
 export type { UnhealthySince } from './unhealthySince.ts'
 

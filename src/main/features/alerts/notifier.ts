@@ -7,8 +7,8 @@ import type { Log } from '../../core/deps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { AlertStore, StoredAlert } from './alertStore.ts'
-import { callWebhook, runCommand } from './deliver.ts'
-import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './message.ts'
+import { callWebhook, runCommand } from './deliverMessage.ts'
+import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './alertMessage.ts'
 
 export interface NotifierDeps {
   readonly alertStore: Pick<AlertStore, 'settings' | 'markNotified'>
@@ -143,8 +143,8 @@ export class Notifier {
   }
 
   #backOff({ id, name }: Channel, clusterId: string, error: AppError, now: number): void {
-    const { attempts: before = 0, failure = null } = this.#backoffs.get(id) ?? {}
-    const attempts = before + 1
+    const { attempts: previousAttempts = 0, failure = null } = this.#backoffs.get(id) ?? {}
+    const attempts = previousAttempts + 1
     const waitMs = error.details?.['waitMs']
     // Rate limiting counts as a failure only if it persists.
     if (typeof waitMs === 'number' && waitMs <= INITIAL_BACKOFF_MS && attempts < 5) {
@@ -193,7 +193,7 @@ function findDueMessages(
     told[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
   )
   const oldestEnd = Math.min(...resolutions.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
-  const isLast = firing.every(({ told }) => told[channel.id] === undefined)
+  const areAllResolved = firing.every(({ told }) => told[channel.id] === undefined)
   const isFiring =
     unsent.length + reminders.length > 0 &&
     !isStillGrouping(
@@ -202,7 +202,7 @@ function findDueMessages(
     )
   return [
     ...(isFiring ? [{ cluster, state: 'firing' as const, notifications: [...unsent, ...reminders] }] : []),
-    ...(resolutions.length > 0 && (isLast || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
+    ...(resolutions.length > 0 && (areAllResolved || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
       ? [{ cluster, state: 'resolved' as const, notifications: resolutions }]
       : []),
   ]

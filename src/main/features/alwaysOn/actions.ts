@@ -4,10 +4,10 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import type { HostConnection } from './hostConnection.ts'
-import { moveStep, prepareMove, type Move, type MoveDeps } from './move.ts'
+import { moveStep, prepareMove, type Move, type MoveDeps } from './moveCluster.ts'
 import type { AlwaysOnTools } from './tools.ts'
 
 type MoveAction = ActionOf<'alwaysOn.move'>
@@ -23,9 +23,9 @@ export class Moves {
   readonly #deps: () => MoveDeps
   #isRunning = false
 
-  constructor(hostConnection: HostConnection, parts: () => MoveDeps) {
+  constructor(hostConnection: HostConnection, getDeps: () => MoveDeps) {
     this.#connection = hostConnection
-    this.#deps = parts
+    this.#deps = getDeps
   }
 
   get isRunning(): boolean {

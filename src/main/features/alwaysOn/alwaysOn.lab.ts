@@ -15,7 +15,7 @@ import { removeStack } from '../../../testing/lab/labStack.ts'
 import { version } from '../../core/version.ts'
 import { startGitServer } from '../../../testing/alwaysOn/gitServerFixture.ts'
 import { waitForEnd } from '../../../testing/alwaysOn/hostFixture.ts'
-import { removeService, startService } from '../../../testing/lab/labService.ts'
+import { removeService, startService } from '../../../testing/lab/fakeSystemdService.ts'
 
 /** @returns the problems that the steps report */
 async function move(client: Client, connectionId: string): Promise<string[]> {

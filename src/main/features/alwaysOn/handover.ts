@@ -113,9 +113,9 @@ export class Handovers {
     const entries = local.map((rule) => {
       // A disabled local rule must not overwrite an enabled rule on the host.
       const replaces = remote.some(({ id, on }) => id === rule.id && (rule.on || !on))
-      const wanted = describeWork({ ...rule, actions: renameDestinations(rule, options.destinations) })
+      const behaviorKey = getBehaviorKey({ ...rule, actions: renameDestinations(rule, options.destinations) })
       const duplicate = remote.find(
-        (other) => !other.fromLabels && (other.on || !rule.on) && describeWork(other) === wanted,
+        (other) => !other.fromLabels && (other.on || !rule.on) && getBehaviorKey(other) === behaviorKey,
       )
       return {
         id: rule.id,
@@ -289,7 +289,7 @@ export class Handovers {
 }
 
 /** A key that is equal for rules with the same trigger and actions, ignoring their names and remembered state. */
-const describeWork = ({ when, actions }: AutomationRule): string =>
+const getBehaviorKey = ({ when, actions }: AutomationRule): string =>
   stableStringify([
     when,
     actions.map((action) =>

@@ -64,10 +64,10 @@ export class HostConnection {
       const { endpoint } = this.require()
       const wasOpen = this.#connected !== null
       const secrets = this.#core.store.secrets.forEndpoint(owners.alwaysOn, endpoint)
-      const used = (this.#connected ??= this.connect(endpoint, secrets))
+      const connection = (this.#connected ??= this.connect(endpoint, secrets))
       // Another caller may have opened the next connection already.
-      const drop = () => (this.#connected === used ? this.close() : undefined)
-      const { remote } = await used.catch(async (error: unknown) => {
+      const drop = () => (this.#connected === connection ? this.close() : undefined)
+      const { remote } = await connection.catch(async (error: unknown) => {
         await drop()
         throw error
       })
@@ -109,11 +109,11 @@ export class HostConnection {
   async attach(input: Endpoint): Promise<AlwaysOnHost> {
     const { database, secrets } = this.#core.store
     const { endpoint, hops, sudo } = splitEndpoint(input)
-    const known = secrets.forEndpoint(owners.alwaysOn, endpoint)
+    const savedSecrets = secrets.forEndpoint(owners.alwaysOn, endpoint)
     const isSame = JSON.stringify(this.chosen()?.endpoint) === JSON.stringify(endpoint)
     const credentials = {
-      hops: hops.map((secret, hop) => secret ?? (isSame ? (known.hops[hop] ?? null) : null)),
-      sudo: sudo ?? (isSame ? (known.sudo ?? null) : null),
+      hops: hops.map((secret, hop) => secret ?? (isSame ? (savedSecrets.hops[hop] ?? null) : null)),
+      sudo: sudo ?? (isSame ? (savedSecrets.sudo ?? null) : null),
     }
     const next = await this.connect(endpoint, credentials)
     await this.close()
@@ -142,9 +142,9 @@ export class HostConnection {
   }
 
   async close(): Promise<void> {
-    const before = this.#connected
+    const previousConnection = this.#connected
     this.#connected = null
-    const open = await before?.catch(() => null)
+    const open = await previousConnection?.catch(() => null)
     open?.remote.close()
     await open?.host.close()
   }

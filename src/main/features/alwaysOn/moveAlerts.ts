@@ -36,7 +36,7 @@ const hasSameSettings = (one: AlertRule, other: AlertRule | undefined): boolean 
   stableStringify({ ...one, channels: [] }) === stableStringify({ ...other, channels: [] })
 
 export async function planAlerts(
-  moving: readonly AutomationState[],
+  rulesToMove: readonly AutomationState[],
   { client }: RemoteHost,
   { localClient, store, deps, heartbeat }: AlertDeps,
 ): Promise<AlertPlan> {
@@ -47,7 +47,7 @@ export async function planAlerts(
   ])
   const localChannels =
     deps.host === 'desktop' ? [{ name: 'Desktop notifications', why: 'the host has no desktop' }] : []
-  const portable = local.channels.flatMap((channel) => {
+  const portableChannels = local.channels.flatMap((channel) => {
     const url = store.secrets.get(owners.alertChannel(channel.id))
     if (url !== null && !isLoopbackUrl(url)) {
       const remoteId = Object.keys(digests.channels).find((id) => digests.channels[id] === digestUrl(url))
@@ -63,12 +63,12 @@ export async function planAlerts(
     return []
   })
   const subscribed = ({ on, channels }: AlertRule) =>
-    on ? portable.filter(({ channel }) => channels.includes(channel.id)) : []
-  const triggers = new Set(moving.flatMap(({ when }) => (when.kind === 'alert' ? when.rule : [])))
-  const needed = local.rules.filter((rule) => triggers.has(rule.id) || subscribed(rule).length > 0)
+    on ? portableChannels.filter(({ channel }) => channels.includes(channel.id)) : []
+  const triggers = new Set(rulesToMove.flatMap(({ when }) => (when.kind === 'alert' ? when.rule : [])))
+  const requiredRules = local.rules.filter((rule) => triggers.has(rule.id) || subscribed(rule).length > 0)
 
   const keptAlertRules: string[] = []
-  const rules = needed.flatMap((rule): AlertRule[] => {
+  const rules = requiredRules.flatMap((rule): AlertRule[] => {
     const existing = remote.rules.find(({ id }) => id === rule.id)
     if (existing === undefined)
       return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
@@ -78,12 +78,14 @@ export async function planAlerts(
     keptAlertRules.push(existing.name)
     return []
   })
-  const missing = portable.filter(({ remoteId }) => remoteId === undefined)
+  const missing = portableChannels.filter(({ remoteId }) => remoteId === undefined)
   // Merge channels that have the same URL.
   const webhooks = [...new Map(missing.map((each) => [each.url, each])).values()].map(({ channel, url }) => ({
     channel,
     url,
-    ruleIds: needed.filter((rule) => subscribed(rule).some((each) => each.url === url)).map(({ id }) => id),
+    ruleIds: requiredRules
+      .filter((rule) => subscribed(rule).some((each) => each.url === url))
+      .map(({ id }) => id),
   }))
 
   const usable = new Set(remote.channels.flatMap((channel) => (channel.usable ? channel.id : [])))
@@ -111,7 +113,7 @@ export async function planAlerts(
     },
     rules,
     webhooks,
-    triggerIds: needed.flatMap(({ id, on }) => (on && triggers.has(id) ? id : [])),
+    triggerIds: requiredRules.flatMap(({ id, on }) => (on && triggers.has(id) ? id : [])),
   }
 }
 

@@ -9,7 +9,7 @@ import { readRules } from './handover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
 import { planAlerts, type AlertDeps, type AlertPlan } from './moveAlerts.ts'
 import { planStacks, findFollowProblem, type PlannedStacks, type StackDeps } from './moveStacks.ts'
-import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './moveAccess.ts'
+import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './grantHostAccess.ts'
 
 export type PlanDeps = StackDeps & AlertDeps & AccessDeps
 
@@ -56,7 +56,7 @@ export async function planMove(
   const { id, name, endpoint, address } = connection
   // Match by swarm id, because addresses are not unique. If an id is unknown, fall back to the address. The
   // move verifies that match later.
-  const known =
+  const existingConnection =
     remoteConnections.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
     remoteConnections.find(
       (each) =>
@@ -72,7 +72,8 @@ export async function planMove(
     })),
   )
   const destinations = matchDestinations(localDestinations, await remote.client.backups.destinations({}))
-  const remoteRules = known === undefined ? [] : (await readRules(remote.client, known.id)).rules
+  const remoteRules =
+    existingConnection === undefined ? [] : (await readRules(remote.client, existingConnection.id)).rules
   const stacks = await planStacks(connection, [...all, ...remoteRules], remote, deps)
   const hostAlerts = (await localClient.alerts.rules()).rules.flatMap(({ id: alertId, when }) =>
     when.kind === 'self' && when.what === 'host' ? alertId : [],
@@ -94,7 +95,7 @@ export async function planMove(
   const secrets = store.secrets.forEndpoint(id, endpoint)
   const keyAuthHops = route.filter(({ hop }) => usesKeyAuth(hop.auth))
   const findObstacle = (): string | null => {
-    if (known !== undefined) return null
+    if (existingConnection !== undefined) return null
     if (endpoint.kind === 'demo') return 'The demo runs inside this Swarmdeck process'
     if (endpoint.kind !== 'ssh') return `It is reachable only from this computer (${addressOf(endpoint)})`
     if (route.some(({ proxyCommand }) => proxyCommand !== null))
@@ -112,7 +113,7 @@ export async function planMove(
   const plan = {
     connectionId: id,
     name,
-    isThere: known !== undefined,
+    isThere: existingConnection !== undefined,
     rules: [...(followsLabels ? ['autoscaler labels'] : []), ...rules.map((rule) => rule.name)],
     staying: all.flatMap((rule) => {
       const why = getStayReason(rule)
@@ -127,5 +128,14 @@ export async function planMove(
     logins: keyAuthHops.map(({ hop }) => `${hop.user}@${hop.host}`),
     obstacle: findObstacle(),
   }
-  return { plan, route, rules, alerts, stacks, followsLabels, destinations, remoteConnection: known }
+  return {
+    plan,
+    route,
+    rules,
+    alerts,
+    stacks,
+    followsLabels,
+    destinations,
+    remoteConnection: existingConnection,
+  }
 }

@@ -22,8 +22,8 @@ export class Relay {
     this.#transports.set(id, transport)
     try {
       yield { id }
-      const either = AbortSignal.any([signal, closed.signal])
-      for await (const _ of watchChanges((listener) => transport.onMessage(listener), either))
+      const combinedSignal = AbortSignal.any([signal, closed.signal])
+      for await (const _ of watchChanges((listener) => transport.onMessage(listener), combinedSignal))
         if (buffered.length > 0) yield { frames: buffered.splice(0) }
       if (buffered.length > 0) yield { frames: buffered }
     } finally {

@@ -42,7 +42,7 @@ export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: Abo
     const method = methods[domain]?.[verb]
     if (method === undefined) throw new AppError('internal', `There is no method ${name}.`)
     const timeout = AbortSignal.timeout(timeoutMs)
-    const any = AbortSignal.any([timeout, signal, callSignal].filter((each) => each !== undefined))
+    const combinedSignal = AbortSignal.any([timeout, signal, callSignal].filter((each) => each !== undefined))
     const fail = (cause: unknown): never => {
       if (!timeout.aborted && !(cause instanceof AppError && cause.code === 'rpc.disconnected')) throw cause
       const message = timeout.aborted
@@ -53,7 +53,7 @@ export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: Abo
         cause,
       })
     }
-    return { result: method(input, { signal: any }), fail }
+    return { result: method(input, { signal: combinedSignal }), fail }
   }
   const client = buildTypedClient(contract, {
     call: (name, _, input, callSignal) => {

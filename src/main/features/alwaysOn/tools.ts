@@ -1,7 +1,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 export interface AlwaysOnTools extends ActionTools {
   readonly alwaysOn: {

@@ -1,4 +1,4 @@
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import * as canary from './canary.ts'
 import { changeApp, previewChange } from './changeApp.ts'
 import { deployApp } from './deployApp.ts'
@@ -8,7 +8,7 @@ import { createPreview, previewCreatePreview } from './previews/createPreview.ts
 import { previewRemoval, removeApp } from './removeApp.ts'
 import { previewSwitch, switchApp } from './switchApp.ts'
 import { previewProxy, setUpProxy } from './setUpProxy.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
 
 const deploy = defineAction<'app.deploy', AppTools>({

@@ -35,13 +35,13 @@ export async function findNetworks(
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<ResolvedNetworks> {
-  const known = await listNetworks(engine, signal)
-  const all = known.filter(({ scope, ingress }) => scope === 'swarm' && !ingress)
+  const allNetworks = await listNetworks(engine, signal)
+  const all = allNetworks.filter(({ scope, ingress }) => scope === 'swarm' && !ingress)
   const wanted = [...new Set(names)].map((wanted) => {
     const matches = ({ id, name }: NetworkRef): boolean => name === wanted || id === wanted
     const found = all.find(matches)
     if (found !== undefined) return found
-    const other = known.find(matches)
+    const other = allNetworks.find(matches)
     const [message, hint] =
       other === undefined
         ? [`There is no network ${wanted} in this swarm.`, 'Create it on the Networks page, or leave it out.']
@@ -74,11 +74,11 @@ export function withNetworks(
     all.find(({ name }) => name === proxyNetwork)?.id,
     ...wanted.map(({ id }) => id),
   ])
-  const kept = current.filter(({ Target: id }) => keptIds.has(id))
+  const retainedNetworks = current.filter(({ Target: id }) => keptIds.has(id))
   const added = wanted.filter(({ id }) => !current.some(({ Target }) => Target === id))
-  return kept.length === current.length && added.length === 0
+  return retainedNetworks.length === current.length && added.length === 0
     ? spec
-    : withAttachments(spec, [...kept, ...added.map(({ id }) => ({ Target: id }))])
+    : withAttachments(spec, [...retainedNetworks, ...added.map(({ id }) => ({ Target: id }))])
 }
 
 /** @param network the network ID */
@@ -128,15 +128,15 @@ export function describeNetworkChanges(
     attachmentsOf(spec)
       .filter(({ Target }) => !attachmentsOf(otherSpec).some((other) => other.Target === Target))
       .map(({ Target }) => all.find(({ id }) => id === Target) ?? { id: Target, name: Target })
-  const left = difference(before, after)
+  const removedNetworks = difference(before, after)
   return [
     ...describeJoinedNetworks(app, difference(after, before)),
-    ...(left.length === 0
+    ...(removedNetworks.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${app} leaves ${formatList(left.map(({ name }) => name))}.`,
+            `${app} leaves ${formatList(removedNetworks.map(({ name }) => name))}.`,
             'It loses its connection to services that are only on those networks.',
           ),
         ]),

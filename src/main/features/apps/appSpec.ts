@@ -100,8 +100,13 @@ export function createAppSpec(
     },
   })
   const baseSpec = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
-  const first = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
-  return withSettings(withVersion(baseSpec, requested.app, { image, commit }), first, record, resources)
+  const initialSettings = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
+  return withSettings(
+    withVersion(baseSpec, requested.app, { image, commit }),
+    initialSettings,
+    record,
+    resources,
+  )
 }
 
 /** Applies the new version. Settings that the action omits stay unchanged. */
@@ -142,10 +147,12 @@ export function withSettings(
     ;({ pinnedTo } = volumes)
   }
   const current = readAppAddress(app, labelsOf(spec))
-  const renewed = proxy === null ? undefined : (current ?? undefined)
+  const fallbackAddress = proxy === null ? undefined : (current ?? undefined)
   const wanted =
     address ??
-    (domain === undefined ? renewed : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
+    (domain === undefined
+      ? fallbackAddress
+      : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
   if (wanted !== undefined) {
     const existing = labelsOf(spec)[basicAuthKey(app)] ?? ''
     if (wanted.user !== '' && newLogin === '' && !existing.startsWith(`${wanted.user}:`))
@@ -213,13 +220,13 @@ function withMemoryLimit(spec: RawSpec, bytes: number): RawSpec {
   }
 }
 
-const health = z
+const healthCheckSchema = z
   .looseObject({ Test: z.array(z.string()).nullish() })
   .nullish()
   .transform((found) => (found?.Test?.length ? { ...found, Test: found.Test } : null))
 
 export const hasHealthCheck = (spec: RawSpec): boolean =>
-  health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
+  healthCheckSchema.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
 
 /**
  * Sets the configured health check, or a default check that the image supports.
@@ -236,7 +243,7 @@ export function withHealthCheck(
       field: 'healthCheck',
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
-  const current = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
+  const current = healthCheckSchema.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
   const found = healthCheckOf(
     requested,
     port,
@@ -271,7 +278,7 @@ export function withPort(spec: RawSpec, app: string, from: number, to: number): 
   }
 }
 
-const published = z.looseObject({
+const publishedPortsSchema = z.looseObject({
   Ports: z
     .array(
       z.looseObject({ TargetPort: z.number(), Protocol: z.string(), PublishedPort: z.number().nullish() }),
@@ -284,7 +291,7 @@ const published = z.looseObject({
  * target port changes, and the app's address would change.
  */
 export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
-  const { Ports: assigned } = published.catch({}).parse(endpoint)
+  const { Ports: assigned } = publishedPortsSchema.catch({}).parse(endpoint)
   const { Ports: requested, ...rest } = endpointSpec.parse(spec['EndpointSpec'])
   if (!assigned || !requested) return spec
   const Ports = requested.map((port) => ({

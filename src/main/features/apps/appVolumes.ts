@@ -48,17 +48,17 @@ export async function findVolumes(
       return { path, volume, places: isShared ? null : context.instances.map(({ node }) => node) }
     }),
   )
-  const local = found.flatMap(({ places }) => (places === null ? [] : [places]))
+  const nodesByLocalVolume = found.flatMap(({ places }) => (places === null ? [] : [places]))
   const service = [...state.services.values()].find(({ name }) => name === app)
   const running = [...state.tasks.values()].find(
     ({ serviceId, phase }) => serviceId === service?.id && phase === 'running',
   )
   const currentHost = state.nodes.get(running?.nodeId ?? '')?.hostname ?? fallbackHostname
-  const hostsWithData = local.flat().map(({ hostname }) => hostname)
+  const hostsWithData = nodesByLocalVolume.flat().map(({ hostname }) => hostname)
   const targetHost = hostsWithData.includes(currentHost) ? currentHost : (hostsWithData[0] ?? currentHost)
   return {
     wanted: found.map(({ path, volume }) => ({ path, volume })),
-    pinnedTo: local.length === 0 ? '' : targetHost,
+    pinnedTo: nodesByLocalVolume.length === 0 ? '' : targetHost,
   }
 }
 
@@ -81,7 +81,7 @@ const hostnameConstraint = (hostname: string): string => `node.hostname==${hostn
 export function withVolumes(
   spec: RawSpec,
   { wanted, pinnedTo }: ResolvedVolumes,
-  pinned: string,
+  previousHostname: string,
   isVersionConstraint: (constraint: string) => boolean,
 ): RawSpec {
   const isVolume = ({ Type }: { readonly Type?: string | null | undefined }): boolean =>
@@ -94,17 +94,19 @@ export function withVolumes(
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts: mounts },
     },
   })
-  const kept = wanted.map(({ path, volume }) => {
+  const existingMounts = wanted.map(({ path, volume }) => {
     const existing = mountAt(spec, path)
     return existing !== undefined && isVolume(existing) && existing.Source === volume.name ? existing : null
   })
   const next = wanted.reduce(
     (result, { path, volume }, index) =>
-      kept[index] === null ? mountedSpec(result, { target: path, readOnly: false }, volume) : result,
-    withMounts([...others, ...kept.filter((mount) => mount !== null)]),
+      existingMounts[index] === null
+        ? mountedSpec(result, { target: path, readOnly: false }, volume)
+        : result,
+    withMounts([...others, ...existingMounts.filter((mount) => mount !== null)]),
   )
   const constraints = (next.TaskTemplate.Placement?.Constraints ?? []).filter(
-    (each) => pinned === '' || each !== hostnameConstraint(pinned),
+    (each) => previousHostname === '' || each !== hostnameConstraint(previousHostname),
   )
   const hasNodeConstraint = constraints.some(
     (each) => !isVersionConstraint(each) && /node\.(?:hostname|id|labels)/.test(each),

@@ -58,11 +58,11 @@ export function resolveBuildSecrets({ dockerfile, given, stored }: BuildSecretsI
 
 /** @param names the secrets used by earlier builds, which may have been started from another computer */
 export function assertSecretsSaved(missing: readonly string[], names: readonly string[]): void {
-  const forgotten = missing.filter((name) => names.includes(name))
-  if (forgotten.length === 0) return
+  const unsavedNames = missing.filter((name) => names.includes(name))
+  if (unsavedNames.length === 0) return
   throw new AppError(
     'input.invalid',
-    `The build secret ${forgotten.join(', ')} is not saved in this Swarmdeck installation.`,
+    `The build secret ${unsavedNames.join(', ')} is not saved in this Swarmdeck installation.`,
     {
       field: 'buildSecrets',
       hint: 'It was entered on another computer or for one session only. Enter it again under Build.',

@@ -16,7 +16,7 @@ import {
   distributeOverSsh,
   type DistributionResult,
 } from './distributeImage.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 export interface BuiltVersion {
   /** The image reference, pinned by digest. */
@@ -121,19 +121,19 @@ export async function buildVersion(
       return { state: 'done', detail: `Pushed as ${image.split('@')[1] ?? image}` }
     },
   }
-  const ship: Step = {
+  const distributeStep: Step = {
     title:
       otherNodes.length === 0
         ? 'Pin the image by digest'
         : `Copy the image to ${otherNodes.length + 1} nodes`,
     async *run(stepTools, stopSignal) {
-      const shipment = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
-      shipped = yield* distributeOverSsh(shipment, tools, (each) => stepTools.engine(each), stopSignal)
+      const distribution = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
+      shipped = yield* distributeOverSsh(distribution, tools, (each) => stepTools.engine(each), stopSignal)
       ;({ image } = shipped)
       return { state: 'done', detail: describeDistribution(shipped) }
     },
   }
-  return { steps: [build, registry === '' ? ship : push], built }
+  return { steps: [build, registry === '' ? distributeStep : push], built }
 }
 
 /**

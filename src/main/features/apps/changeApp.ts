@@ -8,7 +8,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/index.ts'
@@ -28,7 +28,7 @@ import { withoutWeight } from './canarySpec.ts'
 import { chooseBuilder } from './chooseBuilder.ts'
 import { toHtpasswdEntry, resolveAppResources } from './resolveAppResources.ts'
 import { certificateRetryLabel } from './certificateWatch.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 

@@ -106,9 +106,9 @@ async function collectDiagnostics(
   if (probe.kind !== 'answer' || proxy === null) return noDiagnostics
   const { code, certificate, isPlain404, address } = probe
   const [traefikNode] = proxy.nodes
-  const isElsewhere = !proxy.nodes.some((each) => each.address === address)
-  const isOurs = async (): Promise<boolean | null> => {
-    if (!isElsewhere || certificate === null || traefikNode === undefined) return null
+  const isOtherAddress = !proxy.nodes.some((each) => each.address === address)
+  const matchesTraefikCertificate = async (): Promise<boolean | null> => {
+    if (!isOtherAddress || certificate === null || traefikNode === undefined) return null
     const direct = await probeSite(url.href, { at: traefikNode.address }, signal)
     return direct.kind === 'answer' ? direct.certificate?.fingerprint === certificate.fingerprint : null
   }
@@ -120,7 +120,7 @@ async function collectDiagnostics(
     return findTraefikError(tools.engine, traefik.id, keywords, signal)
   }
   return {
-    matchesOurCertificate: await tryOrNull(isOurs),
+    matchesOurCertificate: await tryOrNull(matchesTraefikCertificate),
     listeners: isGatewayError(code) ? await tryOrNull(listeners) : null,
     traefikError: await tryOrNull(traefikError),
   }

@@ -38,16 +38,18 @@ export function chooseBuilder(
     )
   }
   const ready = all.filter(({ state, availability }) => state === 'ready' && availability === 'active')
-  const last = ready.find(({ id }) => id === builtOn)
-  if (last !== undefined) return { node: last, reason: 'It has the cache of the last build.' }
+  const previousBuilder = ready.find(({ id }) => id === builtOn)
+  if (previousBuilder !== undefined)
+    return { node: previousBuilder, reason: 'It has the cache of the last build.' }
   const [best] = ready
     .map((node) => ({ node, room: freeCapacityOf(node, metrics) }))
     .filter(({ room: capacity }) => capacity > 0)
     .sort((a, b) => b.room - a.room)
   if (best !== undefined) return { node: best.node, reason: 'It has the most free CPU and memory.' }
-  const other = ready.find(({ id }) => id === connected) ?? ready[0]
-  if (other === undefined) throw new AppError('engine.conflict', 'No node of this swarm is ready and active.')
-  return { node: other, reason: '' }
+  const fallbackNode = ready.find(({ id }) => id === connected) ?? ready[0]
+  if (fallbackNode === undefined)
+    throw new AppError('engine.conflict', 'No node of this swarm is ready and active.')
+  return { node: fallbackNode, reason: '' }
 }
 
 /** Free cores times free bytes, because a build needs both. Returns 0 if unknown. */

@@ -29,7 +29,7 @@ import { runPreDeployJob } from './preDeployJob.ts'
 import { findCommitToSkip, withSkipped } from './skippedCommit.ts'
 import { buildAppRecord, buildVersionSpec } from './versionSpec.ts'
 import type { PortFinding } from './watchPort.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 /**
  * Throws `input.invalid` if the cached build context has expired, `git.*` if the Dockerfile cannot be saved,
@@ -56,20 +56,20 @@ export async function deployApp(
   const isCanary = existing !== undefined && (action.blueGreen ?? currentRecord?.blueGreen ?? false)
   if (isCanary) await requireTraefik3(engine, tools, signal)
   const by = tools.caller.user
-  const resumes = shouldResumeDeploy(tools.appStore.builds(tools.connection.id, app), commit)
-  const manual = action.automatic && !resumes ? null : { skipped: findCommitToSkip(tools, app, commit) }
+  const isResuming = shouldResumeDeploy(tools.appStore.builds(tools.connection.id, app), commit)
+  const manual = action.automatic && !isResuming ? null : { skipped: findCommitToSkip(tools, app, commit) }
   if (existing !== undefined)
     await claimCommit(engine, existing.id, { commit, by, at: new Date().toISOString() }, manual, signal)
   if (action.buildSecrets !== undefined) await tools.buildSecrets.save(app, action.buildSecrets)
   const registryAuth = registry === '' ? undefined : (credentials ?? undefined)
-  const deployed = { plan, at: new Date().toISOString(), by, login: passwordHash }
-  const buildSpec = (current: RawSpec | null): RawSpec => buildVersionSpec(built(), deployed, current)
+  const deployInfo = { plan, at: new Date().toISOString(), by, login: passwordHash }
+  const buildSpec = (current: RawSpec | null): RawSpec => buildVersionSpec(built(), deployInfo, current)
   let finding: PortFinding | null = null
   let serviceId = existing?.id ?? ''
   const check = { port, healthCheck: action.healthCheck ?? currentRecord?.healthCheck }
 
   const command = action.before ?? currentRecord?.before ?? ''
-  const prepare: Step = {
+  const preDeployStep: Step = {
     title: `Run ${command}`,
     async *run(stepTools, stopSignal) {
       const stepEngine = await stepTools.engine(stopSignal)
@@ -85,7 +85,7 @@ export async function deployApp(
   const canaryStep: Step = {
     title: `Start the new version as a canary`,
     async *run(stepTools, stopSignal) {
-      const [version] = buildAppRecord(built(), deployed, null).versions
+      const [version] = buildAppRecord(built(), deployInfo, null).versions
       if (version === undefined) throw new AppError('internal', 'The deploy did not produce a version.')
       const next = { app, version, wanted: buildSpec, registryAuth, check }
       const started = yield* runCanary(stepTools, tools, next, stopSignal)
@@ -95,7 +95,10 @@ export async function deployApp(
       // The live version keeps its current port.
       const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
         const before = readAppRecord(labelsOf(spec))
-        return withRecord(spec, { ...buildAppRecord(built(), deployed, before), port: before?.port ?? port })
+        return withRecord(spec, {
+          ...buildAppRecord(built(), deployInfo, before),
+          port: before?.port ?? port,
+        })
       }
       await changeService(await stepTools.engine(stopSignal), app, { apply }, stopSignal)
       return {
@@ -104,7 +107,7 @@ export async function deployApp(
       }
     },
   }
-  let wasSent = false
+  let wasSpecSubmitted = false
   const run: Step = {
     title: existing === undefined ? `Create ${app}` : `Update ${app}`,
     async *run(stepTools, stopSignal) {
@@ -124,7 +127,7 @@ export async function deployApp(
           buildSpec(port === currentRecord?.port ? service.Spec : withAssignedPorts(service))
         await changeService(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
       }
-      wasSent = true
+      wasSpecSubmitted = true
       const started = yield* followVersion(
         { service: { id: serviceId, name: app }, image: built().image, check, isNew: existing === undefined },
         stepTools,
@@ -175,7 +178,7 @@ export async function deployApp(
             [
               ...(proxySetup === null ? [] : [proxySetup]),
               ...buildSteps,
-              ...(command === '' ? [] : [prepare]),
+              ...(command === '' ? [] : [preDeployStep]),
               isCanary ? canaryStep : run,
               ...(existing === undefined ? [] : [pruneStep]),
             ].map(stoppable),
@@ -185,7 +188,7 @@ export async function deployApp(
                   ? `Commit ${commit} is running as a canary of ${app}${findingSuffix(finding)}`
                   : `${app} is running commit ${commit}${findingSuffix(finding)}`,
               describeState: () =>
-                wasSent && stopSignal.aborted
+                wasSpecSubmitted && stopSignal.aborted
                   ? `Docker already has commit ${commit} of ${app} and continues the rollout`
                   : isCanary
                     ? `The live version of ${app} is unchanged`

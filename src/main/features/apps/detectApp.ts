@@ -70,7 +70,7 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 
 /** Throws `input.invalid` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
-  const web = await readProcfileCommand(folder)
+  const procfileCommand = await readProcfileCommand(folder)
   // If a detector throws, try the others: the invalid file may be unrelated to the app. Do not fall back to a
   // static site after an error, because many kinds of app contain an index.html.
   const errors: AppError[] = []
@@ -81,7 +81,7 @@ export async function detectApp(folder: AppFolder, overrides: AppOverrides = {})
     const usesProcfile = type === 'nodejs' || type === 'python' || type === 'ruby'
     const found = await detect(folder, {
       ...overrides,
-      start: overrides.start || (usesProcfile ? web : undefined),
+      start: overrides.start || (usesProcfile ? procfileCommand : undefined),
     }).catch((error: unknown) => {
       if (!(error instanceof AppError)) throw error
       errors.push(error)

@@ -41,7 +41,7 @@ export const noDiagnostics: Diagnostics = { matchesOurCertificate: null, listene
 
 export const NO_CERTIFICATE_TEXT = 'No certificate yet'
 
-const isDefault = ({ subject }: Pick<Certificate, 'subject'>): boolean =>
+const isDefaultCertificate = ({ subject }: Pick<Certificate, 'subject'>): boolean =>
   /TRAEFIK DEFAULT CERT/i.test(subject)
 /** Traefik returns these codes when the app does not respond. */
 export const isGatewayError = (code: number): boolean => code === 502 || code === 504
@@ -93,8 +93,8 @@ export function diagnoseSite(
   const port = url.port || (url.protocol === 'https:' ? '443' : '80')
   const node = nodes.find((each) => each.address === address)
   const destination = node?.hostname ?? address
-  const isElsewhere = proxy !== null && !proxy.nodes.some((proxyNode) => proxyNode.address === address)
-  const elsewhere = (): SiteCheck =>
+  const isOtherAddress = proxy !== null && !proxy.nodes.some((proxyNode) => proxyNode.address === address)
+  const wrongDnsResult = (): SiteCheck =>
     result(
       'bad',
       node === undefined ? 'DNS points elsewhere' : `DNS points to ${node.hostname}`,
@@ -102,7 +102,7 @@ export function diagnoseSite(
       { record },
     )
   if (probe.kind !== 'answer') {
-    if (isElsewhere) return elsewhere()
+    if (isOtherAddress) return wrongDnsResult()
     if (proxy === null && !site.isRunning)
       return result('warn', 'No running tasks', `This address responds once ${site.app} has a running task.`)
     if (proxy === null && probe.kind === 'refused')
@@ -123,12 +123,12 @@ export function diagnoseSite(
   const { code, certificate: servedCertificate, isPlain404 } = probe
   // A router or load balancer has its own IP address, so use the certificate to check that this is our swarm.
   const isOtherServer =
-    isElsewhere &&
+    isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||
       (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false))
-  if (isOtherServer) return elsewhere()
+  if (isOtherServer) return wrongDnsResult()
   const certificate =
-    servedCertificate === null || isDefault(servedCertificate)
+    servedCertificate === null || isDefaultCertificate(servedCertificate)
       ? null
       : {
           issuer: servedCertificate.issuer || 'an unknown authority',
@@ -165,7 +165,7 @@ export function diagnoseSite(
       'Traefik picks up new labels within 15 seconds. If this persists, the 404 comes from the app.',
       extra,
     )
-  if (servedCertificate !== null && isDefault(servedCertificate))
+  if (servedCertificate !== null && isDefaultCertificate(servedCertificate))
     return result(
       'warn',
       NO_CERTIFICATE_TEXT,

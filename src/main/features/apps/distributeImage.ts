@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import { formatTimeout } from '../../core/actions/deadlines.ts'
+import { formatTimeout } from '../../core/actions/timeouts.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -63,7 +63,7 @@ export async function* distributeOverSsh(
 ): AsyncGenerator<StepProgress, DistributionResult> {
   const registry = await tools.imageRegistry()
   const from = await tools.nodeHost(builder.id, signal)
-  const pinned = yield* streamOutput(async (log) => {
+  const pinnedImageRef = yield* streamOutput(async (log) => {
     const digest = await withRegistryTunnel(registry, from, log, signal, async () =>
       pushImage(await from.engine(signal), image, encodeRegistryAuth(credentialsOf(registry)), log, signal),
     )
@@ -72,9 +72,9 @@ export async function* distributeOverSsh(
   await setImageLabel(manager, builder, label, true, signal)
   yield { detail: `Sending missing layers to ${pluralize(nodes.length, 'node')}` }
   const pulled = yield* streamOutput((log) =>
-    pullOnNodes(nodes, { image: pinned, label }, { registry, tools, manager }, log, signal),
+    pullOnNodes(nodes, { image: pinnedImageRef, label }, { registry, tools, manager }, log, signal),
   )
-  return { image: pinned, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
+  return { image: pinnedImageRef, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
 }
 
 interface CopyOptions {
@@ -95,7 +95,7 @@ export async function copyImage(
   signal: AbortSignal,
 ): Promise<Pick<DistributionResult, 'missing'>> {
   const registry = await tools.imageRegistry()
-  const silent = (): void => {}
+  const discardLog = (): void => {}
   if (from !== null) {
     // Only layers that the embedded registry lacks are uploaded.
     const host = await tools.nodeHost(from.id, signal)
@@ -109,11 +109,11 @@ export async function copyImage(
       about: image,
     } as const
     await engineRequest(engine, tagRequest, signal)
-    await withRegistryTunnel(registry, host, silent, signal, () =>
-      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), silent, signal),
+    await withRegistryTunnel(registry, host, discardLog, signal, () =>
+      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), discardLog, signal),
     )
   }
-  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, silent, signal)
+  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, discardLog, signal)
 }
 
 interface TransferDeps {

@@ -12,7 +12,7 @@ import type { Core } from '../../core/core.ts'
 import { getLatestCommit, listRecentCommits, type GitDeps } from '../../core/git/cloneGit.ts'
 import { createAppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/lease.ts'
-import { bindTools } from '../../core/actions/define.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
 import type { StackActionTools } from '../stacks/index.ts'
 import { buildVersion } from './buildVersion.ts'
@@ -29,7 +29,7 @@ import { syncImages } from './syncImages.ts'
 import { forEachPeriodically, monitorCanaries } from './monitorCanaries.ts'
 import { CommitWatch, type CommitWatchDeps, type WatchedApp } from './watchCommits.ts'
 import { createWebhooks } from './webhooks/index.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 import { appActions } from './actions.ts'
 
 export { attachNetwork, attachmentsOf, detachNetwork } from './appNetworks.ts'
@@ -115,7 +115,7 @@ export function createAppsFeature(
     log,
   })
   lateWatch.set(watch)
-  const real = appsHandlers({
+  const realHandlers = appsHandlers({
     clusters,
     nodeLinks,
     contexts,
@@ -124,11 +124,11 @@ export function createAppsFeature(
     watch,
     secrets: store.secrets,
   })
-  const demo = demoApps(real.list, (id) =>
+  const demo = demoApps(realHandlers.list, (id) =>
     [...(clusters.snapshot(id)?.nodes.values() ?? [])].map(({ address }) => address),
   )
-  const of = ({ connectionId }: { readonly connectionId: string }) =>
-    clusters.connection(connectionId).demo ? demo : real
+  const handlersFor = ({ connectionId }: { readonly connectionId: string }) =>
+    clusters.connection(connectionId).demo ? demo : realHandlers
   return {
     book: appStore,
     receiveWebhook: webhooks.receive,
@@ -164,14 +164,14 @@ export function createAppsFeature(
       previews: previews.handlers,
       webhooks: webhooks.handlers,
       apps: {
-        ...real,
-        commits: (request, context) => of(request).commits(request, context),
-        lookUp: (request, context) => of(request).lookUp(request, context),
-        offers: (request, context) => of(request).offers(request, context),
-        builds: (request, context) => of(request).builds(request, context),
-        buildLog: (request, context) => of(request).buildLog(request, context),
-        ask: (request, context) => of(request).ask(request, context),
-        dns: (request, context) => of(request).dns(request, context),
+        ...realHandlers,
+        commits: (request, context) => handlersFor(request).commits(request, context),
+        lookUp: (request, context) => handlersFor(request).lookUp(request, context),
+        offers: (request, context) => handlersFor(request).offers(request, context),
+        builds: (request, context) => handlersFor(request).builds(request, context),
+        buildLog: (request, context) => handlersFor(request).buildLog(request, context),
+        ask: (request, context) => handlersFor(request).ask(request, context),
+        dns: (request, context) => handlersFor(request).dns(request, context),
       } satisfies Handlers['apps'],
     },
     background: (lease: Lease) => {
@@ -195,7 +195,7 @@ export function createAppsFeature(
         const ids = new Set(connectedApps().map(({ connectionId }) => connectionId))
         return [...ids].map((id) => clusters.connection(id)).filter(({ demo }) => !demo)
       }
-      const stops = [
+      const stopFunctions = [
         watch.start(holdsLease),
         forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) =>
           certificates.check(app),
@@ -223,7 +223,7 @@ export function createAppsFeature(
           holdsLease,
         ),
       ]
-      return () => stops.forEach((stop) => stop())
+      return () => stopFunctions.forEach((stop) => stop())
     },
   }
 }

@@ -33,10 +33,10 @@ export const inspectSource = (
   signal: AbortSignal,
 ): Promise<InspectedSource> =>
   withClone({ ...source, whole: true }, git, signal, async (folder, root, _git, index) => {
-    const read = async (from: string, kept: readonly string[]): Promise<BuildContext> => {
+    const read = async (from: string, alwaysInclude: readonly string[]): Promise<BuildContext> => {
       const whole = await contextFromFolder(from, signal, {
         dockerfile: 'Dockerfile',
-        alwaysInclude: kept,
+        alwaysInclude,
         index,
       })
       const entries = whole.entries.filter(({ path }) => path !== '.git' && !path.startsWith('.git/'))

@@ -20,7 +20,7 @@ import { inheritedLabels } from './previews/inheritance.ts'
 import { detectAppData } from './detectors/appData.ts'
 import { getDefaultRegistry } from './registry/builtInRegistry.ts'
 import { imageName } from './distributeImage.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 export interface DeployPlan {
   /** The deploy action, with defaults filled in for a new app. */
@@ -55,12 +55,12 @@ export function withStageHint(
   { action, target }: Pick<DeployPlan, 'action' | 'target'>,
 ): AppError {
   const stages = action.type === 'dockerfile' ? findStages(action.dockerfile) : []
-  const built = target || (stages.at(-1) ?? '')
-  const others = stages.filter((name) => name !== '' && name !== built)
-  if (built === '' || others.length === 0) return error
+  const builtStage = target || (stages.at(-1) ?? '')
+  const others = stages.filter((name) => name !== '' && name !== builtStage)
+  if (builtStage === '' || others.length === 0) return error
   return AppError.fromData({
     ...error.toData(),
-    message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${built}.`,
+    message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${builtStage}.`,
     hint: `${error.hint} To use another stage (${formatList(others)}), choose it under Build.`,
   })
 }
@@ -81,12 +81,12 @@ function assertPortAvailable(
         hint: 'Change them in the service’s settings.',
       },
     )
-  const [taken] = checkPortConflicts(
+  const [portConflict] = checkPortConflicts(
     [{ published: publishedPort, target: publishedPort, protocol: 'tcp', mode: 'ingress' }],
     services,
   )
-  if (taken !== undefined)
-    throw new AppError('engine.conflict', taken.text, { field, hint: 'Choose another port.' })
+  if (portConflict !== undefined)
+    throw new AppError('engine.conflict', portConflict.text, { field, hint: 'Choose another port.' })
 }
 
 /**

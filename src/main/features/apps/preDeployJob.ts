@@ -2,7 +2,7 @@
 // and volumes.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
+import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { StallTimer } from '../../core/actions/follower.ts'
 import type { Engine } from '../../core/docker/engine.ts'

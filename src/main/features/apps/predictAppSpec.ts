@@ -1,6 +1,6 @@
 // Predicts an app's service spec after an action, so that the risk of data loss can be checked before the build.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { scaledTo } from '../storage/index.ts'
 import { withVersion } from './appSpec.ts'

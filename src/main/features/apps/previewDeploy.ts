@@ -3,7 +3,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { findRegistryStore, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { prepareBuildContext } from './inspectSource.ts'
@@ -15,7 +15,7 @@ import { resolveBuildSecrets } from './buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
 import { findPushBlocker } from './registry/builtInRegistry.ts'
 import { describeSkippedCommit, findCommitToSkip } from './skippedCommit.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 /** Describes what a deploy will do. Throws any `deployApp` error that can be detected before the build. */
 export async function previewDeploy(
@@ -32,8 +32,10 @@ export async function previewDeploy(
     registry === '' ? findRegistryStore((await tools.clusterState(signal)).services.values()) : undefined
   const pushBlocker = store === undefined ? null : findPushBlocker(store, builder.node)
   const argNames = Object.keys(buildArgs)
-  const unreached = tools.unreachableNodes()
-  const unreachableHosts = otherNodes.filter(({ id }) => unreached.has(id)).map(({ hostname }) => hostname)
+  const unreachableNodeIds = tools.unreachableNodes()
+  const unreachableHosts = otherNodes
+    .filter(({ id }) => unreachableNodeIds.has(id))
+    .map(({ hostname }) => hostname)
   const nodesWithImage = otherNodes.length + 1 - unreachableHosts.length
   const exists = existing !== undefined
   const record = readAppRecord(existing?.labels ?? {})

@@ -48,7 +48,7 @@ export async function* recordBuild(
   }
 }
 
-interface Unfinished {
+interface UnfinishedOperation {
   readonly operation: Operation
   /** The user who started the operation. */
   readonly who: string
@@ -64,16 +64,16 @@ const MAX_INTERRUPTIONS = 3
  * @param builds newest first
  */
 export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string): boolean {
-  const same = builds.filter((each) => commit.startsWith(each.commit))
+  const commitBuilds = builds.filter((each) => commit.startsWith(each.commit))
   return (
-    same[0]?.detail === INTERRUPTED_DETAIL &&
-    same.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
+    commitBuilds[0]?.detail === INTERRUPTED_DETAIL &&
+    commitBuilds.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
   )
 }
 
 /** Records deploys that were interrupted in the previous run. Their output is lost, but their steps are known. */
 export function recordInterruptedBuilds(
-  unfinished: readonly Unfinished[],
+  unfinished: readonly UnfinishedOperation[],
   store: Pick<AppStore, 'builds' | 'addBuild'>,
 ): void {
   for (const { operation, who: by } of unfinished) {

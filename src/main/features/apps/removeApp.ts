@@ -8,15 +8,15 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { followRemoval } from '../../core/actions/followRemoval.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { removeVolumesStep } from '../stacks/index.ts'
 import { pruneVersions, imageRepositoriesOf } from './pruneVersions.ts'
-import { createDismissStep, findPreviewVolumes } from './previews/removal.ts'
-import type { AppTools } from './tools.ts'
+import { createDismissStep, findPreviewVolumes } from './previews/previewRemoval.ts'
+import type { AppTools } from './appTools.ts'
 
 type RemoveApp = ActionOf<'app.remove'>
 

@@ -53,16 +53,16 @@ export async function resolveAppResources(
   const needsSetup = domain !== undefined && domain !== '' && found === null && wanted !== undefined
   const proxy = needsSetup ? getPlannedProxy(wanted) : found
   if (domain && proxy === null) {
-    const other = [...state.services.values()].find(({ image }) => isTraefik(image))
+    const traefikService = [...state.services.values()].find(({ image }) => isTraefik(image))
     throw new AppError(
       'input.invalid',
-      other === undefined
+      traefikService === undefined
         ? `Cannot route ${domain}: this swarm has no Traefik.`
-        : `Cannot route ${domain}: ${other.name} is not configured to discover swarm services.`,
+        : `Cannot route ${domain}: ${traefikService.name} is not configured to discover swarm services.`,
       {
         field: 'domain',
         hint:
-          other === undefined
+          traefikService === undefined
             ? 'Set up Traefik on the Apps page first, or leave the domain empty.'
             : 'Enable Traefik’s Swarm provider, or leave the domain empty.',
       },

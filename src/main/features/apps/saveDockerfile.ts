@@ -86,9 +86,9 @@ async function push(git: Git, commit: string, branch: string): Promise<void> {
 /** Prefers the server's message and falls back to Git's. */
 function getRejectionReason({ code, message, details }: AppError): string {
   if (code === 'git.loginNeeded') return 'no saved credentials have write access to the repository'
-  const printed = details?.['said']
-  const output = typeof printed === 'string' ? printed : ''
-  const byServer = /^remote: (?:error: |GitLab: )?(.*[a-z].*?)\.?\s*$/im.exec(output)?.[1]
-  const byGit = /\[(?:remote )?rejected\].*\((.+)\)/.exec(output)?.[1]
-  return byServer ?? byGit ?? message.replace(/\.$/, '')
+  const rawOutput = details?.['said']
+  const output = typeof rawOutput === 'string' ? rawOutput : ''
+  const serverReason = /^remote: (?:error: |GitLab: )?(.*[a-z].*?)\.?\s*$/im.exec(output)?.[1]
+  const gitReason = /\[(?:remote )?rejected\].*\((.+)\)/.exec(output)?.[1]
+  return serverReason ?? gitReason ?? message.replace(/\.$/, '')
 }

@@ -23,7 +23,7 @@ import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -67,14 +67,20 @@ function resolveProxyContext(
       { field: 'node', hint: 'Choose another manager, or upgrade Docker on this one.' },
     )
   const existing = [...services.values()].find(({ labels }) => readProxySettings(labels) !== null) ?? null
-  const other = [...services.values()].find(({ name, image }) => name === proxyName || isTraefik(image))
-  if (existing === null && other !== undefined)
+  const conflictingService = [...services.values()].find(
+    ({ name, image }) => name === proxyName || isTraefik(image),
+  )
+  if (existing === null && conflictingService !== undefined)
     throw new AppError(
       'engine.conflict',
-      isTraefik(other.image)
-        ? `${other.name} already runs Traefik.`
+      isTraefik(conflictingService.image)
+        ? `${conflictingService.name} already runs Traefik.`
         : `A service named ${proxyName} already exists.`,
-      { hint: isTraefik(other.image) ? 'Apps use the existing Traefik.' : 'Rename or remove it first.' },
+      {
+        hint: isTraefik(conflictingService.image)
+          ? 'Apps use the existing Traefik.'
+          : 'Rename or remove it first.',
+      },
     )
   const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
   return { node, existing, hasNetwork }
@@ -115,9 +121,9 @@ async function assertPortsAvailable(
       port,
       holder: service === null ? `Container ${container}` : `Service ${service}`,
     }))
-  const taken = [...ingressPorts, ...hostPorts].filter(({ port }) => ports.has(port))
-  if (taken.length === 0) return
-  const holders = Map.groupBy(taken, ({ holder }) => holder)
+  const portsInUse = [...ingressPorts, ...hostPorts].filter(({ port }) => ports.has(port))
+  if (portsInUse.length === 0) return
+  const holders = Map.groupBy(portsInUse, ({ holder }) => holder)
   const messages = [...holders].map(([holder, held]) => {
     const numbers = [...new Set(held.map(({ port }) => port.replace('/tcp', '')))]
     return `${holder} uses port ${formatList(numbers)} on ${node.hostname}.`
@@ -138,7 +144,7 @@ export async function previewProxy(
   const context = resolveProxyContext(request, state)
   const { node, existing, hasNetwork } = context
   await assertPortsAvailable(context, state, tools, signal)
-  const moved = existing !== null && readProxySettings(existing.labels)?.node !== request.node
+  const isChangingNode = existing !== null && readProxySettings(existing.labels)?.node !== request.node
   const isSame = existing !== null && hasSameSettings(existing.labels, request)
   return {
     title:
@@ -156,7 +162,7 @@ export async function previewProxy(
             `Point your domains at ${node.address}, or at the public address that forwards to it.`,
           )
         : consequence('busy', 'Traefik restarts, so domains are unavailable for a few seconds.'),
-      ...(moved
+      ...(isChangingNode
         ? [consequence('warn', `Certificates stay on the previous node.`, `${node.hostname} gets new ones.`)]
         : []),
       request.staging

@@ -4,7 +4,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, withRecord } from './appSpec.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 /** Returns the last known head of the app's branch, or undefined if it is unknown or equals `commit`. */
 export function findCommitToSkip(

@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeService } from '../services/index.ts'
@@ -13,7 +13,7 @@ import { describeUpdateOrder, withVersion, versionLabelKey } from './appSpec.ts'
 import { hasCanary, findBuiltVersion, canaryConflictError } from './canary.ts'
 import { localImageName } from './distributeImage.ts'
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from './skippedCommit.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 /** Short, to keep rollbacks fast. If the check times out, the node is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000

@@ -30,18 +30,19 @@ export async function syncImages(
 ): Promise<void> {
   if (readOnly) return
   const { services, nodes } = await tools.clusterState(signal)
-  const wanted = appsOf(services.values(), nodes.values()).flatMap(({ name, current, versions, next }) =>
-    [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
-      version?.image.startsWith(localImageName(name)) === true
-        ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
-        : [],
-    ),
+  const requiredImages = appsOf(services.values(), nodes.values()).flatMap(
+    ({ name, current, versions, next }) =>
+      [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
+        version?.image.startsWith(localImageName(name)) === true
+          ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
+          : [],
+      ),
   )
-  if (wanted.length === 0) return
-  const unreached = tools.unreachableNodes()
+  if (requiredImages.length === 0) return
+  const unreachableNodeIds = tools.unreachableNodes()
   const digestsByNode = new Map<SwarmNode, ReadonlySet<string>>()
   await forEachConcurrent(
-    [...nodes.values()].filter(({ id, state }) => state === 'ready' && !unreached.has(id)),
+    [...nodes.values()].filter(({ id, state }) => state === 'ready' && !unreachableNodeIds.has(id)),
     CONCURRENCY,
     async (node) => {
       const digests = await listDigests(node, tools, signal).catch(() => null)
@@ -49,7 +50,7 @@ export async function syncImages(
       if (digests !== null) digestsByNode.set(node, digests)
     },
   )
-  for (const { app, image, label } of wanted) {
+  for (const { app, image, label } of requiredImages) {
     const nodesWithImage = [...digestsByNode]
       .filter(([, digests]) => digests.has(image))
       .map(([node]) => node)

@@ -22,7 +22,7 @@ export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
 export function buildAppRecord(
   { image }: BuiltVersion,
   { plan, at, by }: DeployInfo,
-  before: AppRecord | null,
+  previousRecord: AppRecord | null,
 ): AppRecord {
   const { action, builder, registry, target } = plan
   const { buildSecrets } = action
@@ -31,20 +31,21 @@ export function buildAppRecord(
     source: action.source,
     type: action.type,
     port: action.port,
-    versions: withVersion(before?.versions ?? [], version),
-    autoDeploy: action.autoDeploy ?? before?.autoDeploy ?? false,
-    skipped: before?.skipped,
-    before: action.before ?? before?.before ?? '',
-    blueGreen: action.blueGreen ?? before?.blueGreen ?? false,
-    buildOn: action.buildOn ?? before?.buildOn ?? '',
+    versions: withVersion(previousRecord?.versions ?? [], version),
+    autoDeploy: action.autoDeploy ?? previousRecord?.autoDeploy ?? false,
+    skipped: previousRecord?.skipped,
+    before: action.before ?? previousRecord?.before ?? '',
+    blueGreen: action.blueGreen ?? previousRecord?.blueGreen ?? false,
+    buildOn: action.buildOn ?? previousRecord?.buildOn ?? '',
     builtOn: builder.node.id,
     // The built-in registry is not recorded, so that deploys keep working if it is removed.
     registry: registry === swarmRegistry ? '' : registry,
-    healthCheck: action.healthCheck ?? before?.healthCheck,
-    buildSecrets: buildSecrets === undefined ? (before?.buildSecrets ?? []) : Object.keys(buildSecrets),
+    healthCheck: action.healthCheck ?? previousRecord?.healthCheck,
+    buildSecrets:
+      buildSecrets === undefined ? (previousRecord?.buildSecrets ?? []) : Object.keys(buildSecrets),
     target: target || undefined,
     buildVariables: findBuildArgs(action.dockerfile),
-    pinnedTo: before?.pinnedTo ?? '',
+    pinnedTo: previousRecord?.pinnedTo ?? '',
     ...(action.keepsDockerfile ? { dockerfile: action.dockerfile } : {}),
   }
 }
@@ -55,21 +56,21 @@ export function buildAppRecord(
  */
 export function buildVersionSpec(
   built: BuiltVersion,
-  deployed: DeployInfo,
+  deployInfo: DeployInfo,
   current: RawSpec | null,
 ): RawSpec {
-  const { plan, login } = deployed
+  const { plan, login } = deployInfo
   const { action, resources, builder, otherNodes, registry } = plan
   const settings = { ...action, login, labels: plan.labels }
-  const record = buildAppRecord(built, deployed, current === null ? null : readAppRecord(labelsOf(current)))
+  const record = buildAppRecord(built, deployInfo, current === null ? null : readAppRecord(labelsOf(current)))
   const spec =
     current === null
       ? createAppSpec(settings, record, resources)
       : updateAppSpec(current, settings, record, resources)
   if (built.shipped !== null)
     assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
-  const placed = registry === '' ? spec : restrictToPlatform(spec, builder.node)
-  return withHealthCheck(placed, record, built.capabilities, resources.healthTiming)
+  const restrictedSpec = registry === '' ? spec : restrictToPlatform(spec, builder.node)
+  return withHealthCheck(restrictedSpec, record, built.capabilities, resources.healthTiming)
 }
 
 function assertSchedulable(

@@ -122,12 +122,12 @@ export class CommitWatch {
   async poll(now = Date.now()): Promise<void> {
     const { apps, followed, pushedAt } = this.#deps
     const checkedAt = (key: string): number => this.#checkedAt.get(key) ?? 0
-    const due = apps().filter(({ connectionId, app }) => {
+    const dueApps = apps().filter(({ connectionId, app }) => {
       const intervalMs = app.autoDeploy ? CHECK_INTERVAL_MS.autoDeploy : CHECK_INTERVAL_MS.other
       const at = checkedAt(keyOf(connectionId, app))
       return now - at >= intervalMs || pushedAt(connectionId, app.source.url) > at
     })
-    const checks = due.map((watched) => {
+    const checks = dueApps.map((watched) => {
       const key = keyOf(watched.connectionId, watched.app)
       return this.#runCheck(`app ${key}`, async () => {
         const commits = await this.check(watched.connectionId, watched.app, this.#abortController.signal)
@@ -170,7 +170,7 @@ export class CommitWatch {
   /** Checks one repository now. A failure is returned in `problem` instead of thrown. */
   async check(connectionId: string, app: App, signal: AbortSignal): Promise<AppCommits> {
     const { store, newest, recent } = this.#deps
-    const known = store.commits(connectionId).find((each) => each.app === app.name)
+    const storedCommits = store.commits(connectionId).find((each) => each.app === app.name)
     let next: AppCommits
     try {
       const readAt = new Date().toISOString()
@@ -178,13 +178,24 @@ export class CommitWatch {
       const problem = this.#problemOf(connectionId, app, commit)
       // A commit that is about to be deployed automatically does not count as pending.
       const isPending = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
-      const isListed = known?.recent[0]?.commit === commit
+      const isListed = storedCommits?.recent[0]?.commit === commit
       // Ignore a failure to list recent commits, because deploying needs only the latest commit.
-      const list = !isPending ? [] : isListed ? known.recent : await recent(app, signal).catch(() => [])
+      const list = !isPending
+        ? []
+        : isListed
+          ? storedCommits.recent
+          : await recent(app, signal).catch(() => [])
       next = { app: app.name, newest: commit, recent: list, readAt, problem }
     } catch (error) {
       signal.throwIfAborted()
-      next = { app: app.name, newest: null, recent: [], readAt: null, ...known, problem: errorMessage(error) }
+      next = {
+        app: app.name,
+        newest: null,
+        recent: [],
+        readAt: null,
+        ...storedCommits,
+        problem: errorMessage(error),
+      }
     }
     store.setCommits(connectionId, next)
     // After a manual check, deploy on the next poll instead of waiting for the full interval.
@@ -199,15 +210,15 @@ export class CommitWatch {
     const newest = recent[0]?.commit ?? null
     const problem = newest === null ? null : this.#problemOf(connectionId, app, newest)
     const isPending = newCommitOf(app, { newest }) !== null
-    const known = { app: app.name, newest, recent: isPending ? recent : [], readAt, problem }
-    this.#deps.store.setCommits(connectionId, known)
+    const storedCommits = { app: app.name, newest, recent: isPending ? recent : [], readAt, problem }
+    this.#deps.store.setCommits(connectionId, storedCommits)
     return recent
   }
 
   /** Returns the reason that this commit's deploy could not start, or null. */
   #problemOf(connectionId: string, app: App, commit: string): string | null {
-    const refused = this.#rejected.get(keyOf(connectionId, app))
-    return refused?.commit === commit ? refused.why : null
+    const rejection = this.#rejected.get(keyOf(connectionId, app))
+    return rejection?.commit === commit ? rejection.why : null
   }
 
   async #deployNew(watched: WatchedApp, commits: AppCommits, now: number): Promise<void> {
@@ -215,11 +226,11 @@ export class CommitWatch {
     const key = keyOf(connectionId, app)
     const commit = commitToDeploy(watched, commits, this.#deps.store.builds(connectionId, app.name))
     if (commit === null) return
-    const refused = this.#rejected.get(key)
-    const isRefused = refused?.commit === commit
+    const rejection = this.#rejected.get(key)
+    const isRefused = rejection?.commit === commit
     // Do not deploy if the last repository check failed, because the commit may be outdated.
     if (commits.problem !== null && !isRefused) return
-    if (isRefused && now - refused.at < RETRY_DELAY_MS) return
+    if (isRefused && now - rejection.at < RETRY_DELAY_MS) return
     try {
       await this.#deps.deploy(connectionId, app, this.#abortController.signal)
     } catch (error) {

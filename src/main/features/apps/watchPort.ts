@@ -21,14 +21,14 @@ const MAX_FAILURES = 3
 /** A single failed health check is ignored, because it may have run before the app was ready. */
 const MIN_FAILED_CHECKS = 2
 
-const inspected = z.looseObject({
+const inspectResponse = z.looseObject({
   State: z.looseObject({
     Pid: z.number(),
     /** Recent health checks, oldest first. */
     Health: z.looseObject({ Log: z.array(z.looseObject({ ExitCode: z.number() })).nullish() }).nullish(),
   }),
 })
-type ContainerState = z.infer<typeof inspected>['State']
+type ContainerState = z.infer<typeof inspectResponse>['State']
 
 export interface PortWatch {
   /** The ports that the newest task listens on. Null until known. */
@@ -69,7 +69,7 @@ export function watchPort(
     stop: () => stopped.abort(),
   }
   const poll = async (port: number): Promise<void> => {
-    let since: number | null = null
+    let listeningSince: number | null = null
     let failures = 0
     while (!stopped.signal.aborted) {
       await pause(POLL_INTERVAL_MS, stopped.signal)
@@ -91,8 +91,8 @@ export function watchPort(
       const ports = inspection?.ports ?? null
       if (ports !== null) watch.listeners = ports
       if (ports !== null && isOpen(ports, port)) portConfirmed.abort()
-      since = ports?.some(({ isLocal }) => !isLocal) ? (since ?? Date.now()) : null
-      if (since !== null && Date.now() - since > WRONG_PORT_AFTER_MS) wrongPort.abort()
+      listeningSince = ports?.some(({ isLocal }) => !isLocal) ? (listeningSince ?? Date.now()) : null
+      if (listeningSince !== null && Date.now() - listeningSince > WRONG_PORT_AFTER_MS) wrongPort.abort()
     }
   }
   if (service.port === null) stopped.abort()
@@ -126,16 +126,17 @@ async function inspectNewestTask(
   if (task === undefined || task.nodeId === null || task.containerId === null) return null
   const host = await tools.nodeHost(task.nodeId, signal)
   const state = await stateOf(host, task.containerId, signal)
-  const last = (state.Health?.Log ?? []).slice(-MIN_FAILED_CHECKS)
+  const recentChecks = (state.Health?.Log ?? []).slice(-MIN_FAILED_CHECKS)
   return {
     ports: isPortKnown ? null : await portsOf(host, state, signal),
-    failsCheck: last.length === MIN_FAILED_CHECKS && last.every(({ ExitCode: code }) => code !== 0),
+    failsCheck:
+      recentChecks.length === MIN_FAILED_CHECKS && recentChecks.every(({ ExitCode: code }) => code !== 0),
   }
 }
 
 async function stateOf(host: Host, container: string, signal: AbortSignal): Promise<ContainerState> {
   const request = { method: 'GET', path: `/containers/${container}/json`, about: 'container' } as const
-  return inspected.parse(await engineRequest(await host.engine(signal), request, signal)).State
+  return inspectResponse.parse(await engineRequest(await host.engine(signal), request, signal)).State
 }
 
 async function portsOf(

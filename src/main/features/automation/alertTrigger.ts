@@ -3,10 +3,10 @@ import { allNodes } from '../../../shared/actions/images.ts'
 import type { AlertCursor, AutomationRule } from '../../../shared/model/automation.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import type { Runner } from './runner.ts'
+import type { Runner } from './ruleRunner.ts'
 
 /** Marks all existing alerts as handled, so that a new or re-enabled rule reacts only to later ones. */
-export function ignoringPastAlerts({ newestAlertId }: AutomationDeps, rule: AutomationRule): AutomationRule {
+export function skipPastAlerts({ newestAlertId }: AutomationDeps, rule: AutomationRule): AutomationRule {
   if (rule.when.kind !== 'alert') return rule
   return { ...rule, answered: { id: newestAlertId(), since: new Date().toISOString() } }
 }
@@ -24,7 +24,7 @@ export function checkAlerts(
       text: `The alert “${alertRuleId}” does not exist. Edit the rule and choose another.`,
     }
   if (rule.answered === undefined) {
-    deps.ruleStore.save(ignoringPastAlerts(deps, rule), null)
+    deps.ruleStore.save(skipPastAlerts(deps, rule), null)
     return null
   }
   const alerts = deps.alertsAfter(rule.connectionId, alertRuleId, rule.answered)

@@ -18,7 +18,7 @@ import { LoadTrigger } from './loadTrigger.ts'
 import { lastTimes } from './readSchedule.ts'
 import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
 import { Rules } from './rules.ts'
-import { Runner } from './runner.ts'
+import { Runner } from './ruleRunner.ts'
 import { checkSchedule } from './scheduleTrigger.ts'
 
 const POLL_INTERVAL_MS = 2_000

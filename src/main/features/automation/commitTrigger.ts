@@ -4,7 +4,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { FollowedBranch } from '../apps/index.ts'
 import type { StackBranchStatus } from '../stacks/index.ts'
 import type { AutomationDeps } from './deps.ts'
-import type { Runner } from './runner.ts'
+import type { Runner } from './ruleRunner.ts'
 
 /** A commit whose deploy failed for a temporary reason is retried after this delay. */
 const RETRY_DELAY_MS = 5 * 60_000

@@ -3,7 +3,7 @@ import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
-import type { Runner } from './runner.ts'
+import type { Runner } from './ruleRunner.ts'
 
 /** How long metrics may be missing before it is reported. Short gaps are normal after starts and scaling. */
 const GRACE_PERIOD_MS = 3 * 60_000

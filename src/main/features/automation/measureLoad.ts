@@ -7,7 +7,7 @@ import type { MetricsSnapshot } from '../metrics/index.ts'
 import { estimateCapacity } from '../services/index.ts'
 import type { Load, Problem } from './deps.ts'
 import { findService } from './findService.ts'
-import { CLUSTER_UNREACHABLE } from './runner.ts'
+import { CLUSTER_UNREACHABLE } from './ruleRunner.ts'
 
 interface Sources {
   readonly clusters: Pick<Clusters, 'snapshot' | 'fullSnapshot'>

@@ -29,12 +29,12 @@ export const invalidSchedule = (message: string, field: 'schedule' | 'timeZone' 
 
 /** Errors: `input.invalid` */
 export function parseSchedule(text: string): ParsedSchedule {
-  const typed = text.trim().replace(/\s+/g, ' ')
-  if (typed === '') throw invalidSchedule('Enter a schedule.')
-  if (/^[\d*][\d*,/-]*(?<!,) [\d*?][\d*,/-]* [\d*?L]\S*( \S+){2,4}$/i.test(typed)) return parseCron(typed)
+  const input = text.trim().replace(/\s+/g, ' ')
+  if (input === '') throw invalidSchedule('Enter a schedule.')
+  if (/^[\d*][\d*,/-]*(?<!,) [\d*?][\d*,/-]* [\d*?L]\S*( \S+){2,4}$/i.test(input)) return parseCron(input)
   const [, body = '', startDate, startTime] =
     new RegExp(String.raw`^(.*?)(?:,? starting (?:on )?(\d{4}-\d\d-\d\d)(?: (?:at )?(${TIME}))?)?$`).exec(
-      typed.toLowerCase().replace(/^@(?=(?:(?:hour|dai|week|month|year|annual)ly|midnight)$|every )/, ''),
+      input.toLowerCase().replace(/^@(?=(?:(?:hour|dai|week|month|year|annual)ly|midnight)$|every )/, ''),
     ) ?? []
   const parsed =
     parseRepetition(body, startDate, startTime) ??
@@ -46,8 +46,8 @@ export function parseSchedule(text: string): ParsedSchedule {
 }
 
 /** Parses a cron expression with five fields, or six if the first is seconds. */
-function parseCron(typed: string): ParsedSchedule {
-  const fields = typed.split(' ')
+function parseCron(input: string): ParsedSchedule {
+  const fields = input.split(' ')
   if (fields.length > 6)
     throw invalidSchedule('A cron expression has five fields, or six with seconds first.')
   const seconds = fields.length === 6 ? fields.shift() : '0'
@@ -61,7 +61,7 @@ function parseCron(typed: string): ParsedSchedule {
     // The cron library reads `0 3 1 * ?` as daily, and refuses `5/15`.
     field === '?' ? '*' : field.replace(/(?<=^|,)(\d+)\//g, `$1-${maxima[index]}/`),
   )
-  return { cron: [...(Number(seconds) === 0 ? [] : [seconds]), ...standard].join(' '), words: typed }
+  return { cron: [...(Number(seconds) === 0 ? [] : [seconds]), ...standard].join(' '), words: input }
 }
 
 const DURATION_PART = String.raw`(\d+(?:\.\d+)?) ?(hours?|hrs?|h|minutes?|mins?|m|seconds?|secs?|s)`
@@ -115,12 +115,12 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
       interval: { unit: 'minutes', count: minutes, startDate },
     }
   }
-  const within = window === null ? null : parseWindow(window.slice(1), hours ?? 1, days.field !== '*')
+  const hourWindow = window === null ? null : parseWindow(window.slice(1), hours ?? 1, days.field !== '*')
   const minuteField = hours !== null ? Number(offset ?? 0) : minutes === 1 ? '*' : `*/${minutes}`
-  const hourField = within?.field ?? (hours !== null && hours > 1 ? `*/${hours}` : '*')
+  const hourField = hourWindow?.field ?? (hours !== null && hours > 1 ? `*/${hours}` : '*')
   return {
     cron: `${minuteField} ${hourField} * * ${days.field}`,
-    words: [days.field !== '*' && days.words, words, Number(offset) > 0 && `at :${offset}`, within?.words]
+    words: [days.field !== '*' && days.words, words, Number(offset) > 0 && `at :${offset}`, hourWindow?.words]
       .filter(Boolean)
       .join(' '),
   }
@@ -133,8 +133,8 @@ interface CronField {
 
 /** Parses a time window such as `9 to 5`. The end hour is exclusive. */
 function parseWindow(texts: readonly string[], stepHours: number, hasDays: boolean): CronField {
-  const typed = texts.map((text) => parseTime(text.replace(/^24(?::00)?$/, '00:00')))
-  const [from, to] = resolveHours(typed)
+  const input = texts.map((text) => parseTime(text.replace(/^24(?::00)?$/, '00:00')))
+  const [from, to] = resolveHours(input)
   if (!from || !to || from.minute !== 0 || to.minute !== 0 || from.hour === to.hour)
     throw invalidSchedule('A time window starts and ends on the hour, as in from 2:00 to 5:00.')
   const passesMidnight = to.hour !== 0 && to.hour < from.hour
@@ -174,11 +174,11 @@ function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | nul
     const days = split === undefined ? null : parseDays(split['days'] ?? '')
     if (split === undefined || days === null) continue
     const { toHour, everyDays, defaultTimes = '00:00' } = days
-    const typed = (split['times'] ?? defaultTimes).split(LIST_SEPARATOR).map(parseTime)
+    const input = (split['times'] ?? defaultTimes).split(LIST_SEPARATOR).map(parseTime)
     const times =
       toHour === undefined
-        ? resolveHours(typed)
-        : typed.map((time) => (time.mayBePm ? { ...time, hour: toHour(time.hour) } : time))
+        ? resolveHours(input)
+        : input.map((time) => (time.mayBePm ? { ...time, hour: toHour(time.hour) } : time))
     const [minute = 0, ...otherMinutes] = sortedUnique(times.map((time) => time.minute))
     if (otherMinutes.length > 0)
       throw invalidSchedule('Several times need the same minute, as in 6:30 and 18:30. Or create two rules.')
@@ -214,8 +214,8 @@ function parseDayInterval(text: string): Days | null {
     text,
   )
   if (found === null) return null
-  const [, typed = 'other', unit = 'weeks', dayName = found[4]] = found
-  const count = /^\d/.test(typed) ? Number(typed) : 2
+  const [, input = 'other', unit = 'weeks', dayName = found[4]] = found
+  const count = /^\d/.test(input) ? Number(input) : 2
   const everyDays = unit.startsWith('week') ? count * 7 : count
   if (everyDays < 1 || everyDays > MAX_INTERVAL_DAYS)
     throw invalidSchedule(`Use an interval of 1 to ${MAX_INTERVAL_DAYS} days.`)
@@ -230,13 +230,13 @@ function parseDayInterval(text: string): Days | null {
 /** Parses text such as `monthly on the 1st and 15th`, `last day of the month` or `first monday of every month`. */
 function parseDaysOfMonth(text: string): Days | null {
   const monthly = '(?:monthly|(?:every|each|once a) month)'
-  const which = new RegExp(`^${monthly}$`).test(text)
+  const daysText = new RegExp(`^${monthly}$`).test(text)
     ? '1st'
     : (new RegExp(`^(?:monthly )?(?:on |every )?(?:the )?(.+) of (?:the|each|every) month$`).exec(text) ??
         new RegExp(`^${monthly},? on (?:the |day )?(.+)$`).exec(text))?.[1]
-  if (which === undefined) return null
-  if (/^last(?: day)?$/.test(which)) return { fields: 'L * *', words: 'last day of the month' }
-  const [, week = '', dayName = ''] = /^(\w+) (\w+)$/.exec(which) ?? []
+  if (daysText === undefined) return null
+  if (/^last(?: day)?$/.test(daysText)) return { fields: 'L * *', words: 'last day of the month' }
+  const [, week = '', dayName = ''] = /^(\w+) (\w+)$/.exec(daysText) ?? []
   const day = dayNumber(dayName)
   if (day !== -1) {
     const nth = WEEKS_OF_MONTH.findIndex((word, index) => week === word || week === ordinal(index + 1)) + 1
@@ -244,7 +244,7 @@ function parseDaysOfMonth(text: string): Days | null {
     const words = `${WEEKS_OF_MONTH[nth - 1] ?? 'last'} ${DAY_NAMES[day]} of the month`
     return { fields: `* * ${day}${nth === 0 ? 'L' : `#${nth}`}`, words }
   }
-  const days = which
+  const days = daysText
     .replace(/ day$/, '')
     .split(LIST_SEPARATOR)
     .map((word) => (word === 'first' ? 1 : Number(/^(?:the )?(\d{1,2})(?:st|nd|rd|th)?$/.exec(word)?.[1])))
@@ -293,13 +293,13 @@ interface Time {
 /** Parses text such as `8`, `08:00`, `8.30`, `8 pm` or `noon`. */
 function parseTime(text: string): Time {
   if (text === 'noon' || text === 'midnight') return parseTime(text === 'noon' ? '12 pm' : '12 am')
-  const [, digits = '', minutes = '0', half] = /^(\d+)(?:[:.](\d+))? ?(am|pm)?$/.exec(text) ?? []
-  const [typed, minute] = [Number(digits), Number(minutes)]
-  if (minute > 59 || (half === undefined ? typed > 23 : typed < 1 || typed > 12))
+  const [, digits = '', minutes = '0', meridiem] = /^(\d+)(?:[:.](\d+))? ?(am|pm)?$/.exec(text) ?? []
+  const [input, minute] = [Number(digits), Number(minutes)]
+  if (minute > 59 || (meridiem === undefined ? input > 23 : input < 1 || input > 12))
     throw invalidSchedule(`${text} is not a time of day.`)
-  const hour = half === undefined ? typed : (typed % 12) + (half === 'pm' ? 12 : 0)
-  const mayBePm = half === undefined && typed <= 12 && !digits.startsWith('0')
-  return { hour, minute, mayBePm, isAmbiguous: mayBePm && !/^\d\d[:.]/.test(text), isPm: half === 'pm' }
+  const hour = meridiem === undefined ? input : (input % 12) + (meridiem === 'pm' ? 12 : 0)
+  const mayBePm = meridiem === undefined && input <= 12 && !digits.startsWith('0')
+  return { hour, minute, mayBePm, isAmbiguous: mayBePm && !/^\d\d[:.]/.test(text), isPm: meridiem === 'pm' }
 }
 
 /**

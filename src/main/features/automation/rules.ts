@@ -11,10 +11,10 @@ import {
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
-import { ignoringPastAlerts } from './alertTrigger.ts'
+import { skipPastAlerts } from './alertTrigger.ts'
 import type { StoredRule } from './ruleStore.ts'
 import type { AutomationDeps } from './deps.ts'
-import { withImageMemory } from './imageRuns.ts'
+import { withImageState } from './imageRuleState.ts'
 import { invalidSchedule } from './parseSchedule.ts'
 import { getNextTime } from './readSchedule.ts'
 
@@ -43,7 +43,7 @@ export class Rules {
     const id = keepId ?? randomUUID()
     if (store.find(id) !== null)
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
-    const rule = ignoringPastAlerts(this.#deps, {
+    const rule = skipPastAlerts(this.#deps, {
       ...draft,
       ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
       when,
@@ -69,7 +69,7 @@ export class Rules {
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
     if (hasSameTrigger) store.save(next, nextAt)
-    else store.save(ignoringPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
+    else store.save(skipPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 
   /** @throws AppError `engine.notFound`, `input.invalid` */
@@ -96,7 +96,7 @@ export class Rules {
   }
 
   #withImageMemory({ connectionId, actions }: AutomationDraft, saved: readonly Action[]): Action[] {
-    return withImageMemory(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
+    return withImageState(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
   }
 }
 

@@ -26,22 +26,22 @@ export async function runOperation(
   if (latest.state !== 'running') return latest
   const { id } = latest
   const hours = idleLimitHours(action)
-  const watching = new AbortController()
+  const watchController = new AbortController()
   let idleTimer: NodeJS.Timeout | undefined
   let stopTimer: NodeJS.Timeout | undefined
-  let stuck: Operation | undefined
+  let stalledOperation: Operation | undefined
 
   const stop = (): void => {
-    stopTimer ??= setTimeout(() => watching.abort(), STOP_TIMEOUT_MS).unref()
+    stopTimer ??= setTimeout(() => watchController.abort(), STOP_TIMEOUT_MS).unref()
     if (operations.find(id)?.state === 'running') operations.detach(id)
   }
   const stopIfCancelled = (): void => {
     if (signal.reason instanceof AppError) stop()
   }
-  signal.addEventListener('abort', stopIfCancelled, { signal: watching.signal })
+  signal.addEventListener('abort', stopIfCancelled, { signal: watchController.signal })
   stopIfCancelled()
   try {
-    for await (const { reset, operations: changed, removed } of operations.watch(watching.signal)) {
+    for await (const { reset, operations: changed, removed } of operations.watch(watchController.signal)) {
       const current = changed.find((each) => each.id === id)
       if (removed.includes(id) || (reset && current === undefined)) break
       if (current === undefined) continue
@@ -49,21 +49,26 @@ export async function runOperation(
       if (current.state !== 'running') break
       clearTimeout(idleTimer)
       idleTimer = setTimeout(() => {
-        stuck ??= current
+        stalledOperation ??= current
         stop()
       }, hours * 3_600_000).unref()
     }
   } finally {
-    watching.abort()
+    watchController.abort()
     clearTimeout(idleTimer)
     clearTimeout(stopTimer)
   }
-  if (stuck !== undefined && latest.state !== 'converged') return timedOut(latest, stuck, hours)
+  if (stalledOperation !== undefined && latest.state !== 'converged')
+    return toTimedOutOperation(latest, stalledOperation, hours)
   if (latest.state !== 'running') return latest
   return { ...latest, state: 'detached', detail: `The result of “${latest.title}” is unknown` }
 }
 
-function timedOut(latest: Operation, { title, detail: status }: Operation, hours: number): Operation {
+function toTimedOutOperation(
+  latest: Operation,
+  { title, detail: status }: Operation,
+  hours: number,
+): Operation {
   const detail = `${title} made no progress for ${hours} h${status === '' ? '' : `. Last status: ${status}`}`
   const error = new AppError('timeout', detail, {
     hint: 'Check the nodes involved, then run the rule again.',

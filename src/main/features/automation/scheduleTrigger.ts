@@ -3,7 +3,7 @@ import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { getNextTime } from './readSchedule.ts'
-import type { Runner } from './runner.ts'
+import type { Runner } from './ruleRunner.ts'
 
 type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
 

@@ -1,11 +1,11 @@
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { createBackups } from './createBackups.ts'
 import { previewBackup } from './previewBackup.ts'
 import { previewRestore } from './previewRestore.ts'
 import { previewRemoval, removeBackups } from './removeBackups.ts'
 import { restoreBackup } from './restoreBackup.ts'
 import { previewTest, testBackup } from './testBackup.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 const create = defineAction<'backup.create', BackupTools>({ preview: previewBackup, run: createBackups })
 const test = defineAction<'backup.test', BackupTools>({ preview: previewTest, run: testBackup })

@@ -17,13 +17,13 @@ import {
 } from '../storage/index.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
-import { dataIdOf } from './identity.ts'
+import { dataIdOf } from './backupIdentity.ts'
 import type { NodeCompressor } from './nodeCompression.ts'
 import { isScratch, cleanUpScratch } from './scratchContainers.ts'
 import { readArchive, withMountedVolume } from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
 import { refuseFloatingDatabases } from '../services/index.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 export interface BackupContext {
   readonly action: BackupAction

@@ -18,7 +18,7 @@ import {
   type OtherMount,
   type SwarmObjects,
 } from './findData.ts'
-import { dataIdOf, dataIdOfBackup } from './identity.ts'
+import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
@@ -200,17 +200,19 @@ const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
 
 function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): VolumeItem {
   const share = shareAt(on)
-  const same = share === null ? [on] : volume.on.filter((each) => shareAt(each) === share)
+  const matchingVolumes = share === null ? [on] : volume.on.filter((each) => shareAt(each) === share)
   // Prefer nodes where a running task already has the share mounted.
-  const [reader = on, ...others] = [...new Set([...same.filter(isRunningOn), on, ...same])]
+  const [reader = on, ...others] = [
+    ...new Set([...matchingVolumes.filter(isRunningOn), on, ...matchingVolumes]),
+  ]
   const services = servicesOf(volume, state)
-  const users = same.flatMap((each) => each.users)
+  const users = matchingVolumes.flatMap((each) => each.users)
   return {
     kind: 'volume',
     data: describeVolume(volume, reader, state),
     volume,
     readers: [reader, ...others],
-    uses: same.filter(isRunningOn).map((each) => ({ volume: volume.name, on: each })),
+    uses: matchingVolumes.filter(isRunningOn).map((each) => ({ volume: volume.name, on: each })),
     services,
     databases: services.filter(
       (each) =>
@@ -264,8 +266,8 @@ function markAbandoned(
   const current = items.flatMap((each) =>
     each.kind === 'missing' || (each.kind === 'volume' && each.isUnused) ? [] : each.data.services,
   )
-  const former = earlier.filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))
-  const names = new Set([...item.data.services, ...former.map(({ service }) => service)])
+  const previousBackups = earlier.filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))
+  const names = new Set([...item.data.services, ...previousBackups.map(({ service }) => service)])
   const moved = [...state.services.values()].flatMap((service) =>
     names.has(service.name) && !current.includes(service.name) ? service.name : [],
   )
@@ -303,17 +305,17 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     [...state.tasks.values()].filter((task) => task.nodeId === nodeId),
     ({ serviceId }) => serviceId,
   )
-  const found = new Map(volumes.map((volume) => [volume.name, volume.on]))
+  const nodesByVolume = new Map(volumes.map((volume) => [volume.name, volume.on]))
   return services.some(({ id, data, running, desired, withoutData }) => {
-    const local = data.localVolumes.filter((name) => !found.get(name)?.some(isExcluded))
-    const own = tasks.get(id) ?? []
+    const local = data.localVolumes.filter((name) => !nodesByVolume.get(name)?.some(isExcluded))
+    const nodeTasks = tasks.get(id) ?? []
     if (local.length === 0) return false
-    if (own.some(({ desiredState }) => desiredState === 'running')) return true
+    if (nodeTasks.some(({ desiredState }) => desiredState === 'running')) return true
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
     // Swarm forgets the tasks of a service that is scaled to 0.
-    return own.length > 0 || local.some((name) => (found.get(name) ?? []).length === 0)
+    return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }
 

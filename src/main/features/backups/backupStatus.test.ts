@@ -4,7 +4,7 @@ import type { ClusterData } from '../../../shared/model/backup.ts'
 import { getBackupStatuses, type BackupRule } from './backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
-import { shareOf } from './identity.ts'
+import { shareOf } from './backupIdentity.ts'
 
 const data: ClusterData = {
   source: { kind: 'volume', volume: 'uploads', node: 'node4' },

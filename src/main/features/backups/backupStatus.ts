@@ -12,8 +12,8 @@ import {
   originOf,
   seriesIdOf,
   type Swarm,
-} from './identity.ts'
-import { isDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
+} from './backupIdentity.ts'
+import { isSizeDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -50,21 +50,21 @@ export function getBackupStatuses(
     seriesIdOf,
   )
   // A node with a hung share cannot list its volumes, but it is not lost.
-  const hung = new Set(
+  const hungNodes = new Set(
     nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
   )
   const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
   const hostnames = new Set(nodes.map(({ hostname }) => hostname))
   // The node list is empty until the first scan finishes.
   const isLost = (node: string): boolean =>
-    (unreachable.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+    (unreachable.has(node) && !hungNodes.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
   const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
     const series = own.get(dataId) ?? []
-    const covering = rules.filter(({ sources, stack = each.stack }) =>
+    const matchingRules = rules.filter(({ sources, stack = each.stack }) =>
       sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
     )
-    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, covering)
+    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, matchingRules)
     return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
   for (const { dataId } of present) own.delete(dataId)
@@ -78,7 +78,7 @@ export function getBackupStatuses(
     const status: Status = isUnreachable
       ? {
           state: 'unreached',
-          why: hung.has(node)
+          why: hungNodes.has(node)
             ? `${node} cannot list its volumes, because a share is not responding.`
             : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
         }
@@ -201,11 +201,11 @@ function stateOf(
   const [problem] = findBackupProblems(backups)
   if (problem !== undefined) return problem
   if (excluded) return { state: 'backedUp', why: null }
-  const at = Date.parse(newest.createdAt)
-  const overdueRule = rules.find(({ due: [latest, before], failed }) => {
+  const newestBackupMs = Date.parse(newest.createdAt)
+  const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
     // The latest run may still be in progress.
-    const needed = failed === null ? before : latest
-    return needed !== undefined && at < needed.getTime()
+    const requiredSince = failed === null ? previous : latest
+    return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })
   if (overdueRule === undefined) return { state: 'backedUp', why: null }
   return {
@@ -218,13 +218,15 @@ function stateOf(
 }
 
 function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
-  const guarded = new Set(groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]))
+  const protectedBackups = new Set(
+    groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]),
+  )
   const drops = groupByDestination(backups).flatMap(findSizeDrops)
   return backups.map((backup) => {
     const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
     const { tested, earlierTest, empty, fileProblem } = backup
     const undersized = drops.some(
-      ({ full, small }) => createdAt >= small.createdAt && (full === null || isDrop(full, backup)),
+      ({ full, small }) => createdAt >= small.createdAt && (full === null || isSizeDrop(full, backup)),
     )
     return {
       createdAt,
@@ -240,7 +242,7 @@ function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
       ...(empty === undefined ? {} : { empty }),
       ...(fileProblem === undefined ? {} : { fileProblem }),
       ...(undersized ? { undersized } : {}),
-      ...(guarded.has(backup) ? { protected: true } : {}),
+      ...(protectedBackups.has(backup) ? { protected: true } : {}),
     }
   })
 }

@@ -6,14 +6,14 @@ import type { BackupManifest, DataKind } from '../../../shared/model/backup.ts'
 import { isAvailable } from '../../../shared/model/backupOverview.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { Log } from '../../core/deps.ts'
-import { collectingBuffers } from '../../core/platform/garbageCollector.ts'
+import { withPeriodicGc } from '../../core/platform/garbageCollector.ts'
 import type { BackupStore, StoredBackup } from './backupTypes.ts'
 import type { DestinationStore, CachedBackup } from './destinationStore.ts'
 import { openMaskedStorage } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
 import { EmptinessCheck } from './emptinessCheck.ts'
 import { cryptStream } from './encryption.ts'
-import { belongsTo, dataIdOfBackup } from './identity.ts'
+import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
 import {
   dataPath,
   folderOf,
@@ -129,14 +129,14 @@ export function createBackupStore({
     signal: AbortSignal,
   ): Promise<Scan> => {
     // Read the cache first. Otherwise a backup added during the listing would be treated as deleted.
-    const before = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
+    const cachedByPath = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
     const files = await storage.list(folder, signal)
     const sizes = new Map(files.map(({ path, bytes }) => [path, bytes]))
     const damaged = new Set<string>()
     const inspect = async (file: StoredFile): Promise<CachedBackup[]> => {
       const { path } = file
       const version = `${file.bytes} ${file.changedAt.toISOString()}`
-      const cached = before.get(path)
+      const cached = cachedByPath.get(path)
       try {
         const manifest =
           cached?.version === version ? cached.manifest : await readManifest(storage, path, signal)
@@ -157,12 +157,12 @@ export function createBackupStore({
     for (let offset = 0; offset < manifests.length; offset += PARALLEL_READS)
       found.push(...(await Promise.all(manifests.slice(offset, offset + PARALLEL_READS).map(inspect))).flat())
     const paths = new Set(found.map(({ path }) => path))
-    const gone = [...before.keys()].filter((path) => !paths.has(path))
+    const removedPaths = [...cachedByPath.keys()].filter((path) => !paths.has(path))
     const changed = found.filter(({ path, version, fileProblem }) => {
-      const cached = before.get(path)
+      const cached = cachedByPath.get(path)
       return cached?.version !== version || cached.fileProblem !== fileProblem
     })
-    if (gone.length > 0) store.removeBackups(name, gone)
+    if (removedPaths.length > 0) store.removeBackups(name, removedPaths)
     if (changed.length > 0) store.saveBackups(name, changed)
     const unreadable = files.flatMap(({ path }) =>
       damaged.has(manifestPathOf(path)) && isDataPath(path) ? manifestPathOf(path) : [],
@@ -221,11 +221,11 @@ export function createBackupStore({
         const hash = createHash('sha256')
         const stored = new StreamMonitor(hash)
         const emptiness = new EmptinessCheck(backup.kind)
-        const packed = emptiness.tap('zstd' in data ? data.zstd : compressStream(plain.tap(data), signal))
+        const compressed = emptiness.tap('zstd' in data ? data.zstd : compressStream(plain.tap(data), signal))
         const written = encrypted
-          ? cryptStream('encrypt', packed, passphraseOf(destination), toError, signal)
-          : packed
-        await storage.write(path, collectingBuffers(stored.tap(written)), signal, earlier[0]?.storedBytes)
+          ? cryptStream('encrypt', compressed, passphraseOf(destination), toError, signal)
+          : compressed
+        await storage.write(path, withPeriodicGc(stored.tap(written)), signal, earlier[0]?.storedBytes)
         const bytes = 'zstd' in data ? data.bytes() : plain.bytes
         const manifest: BackupManifest = {
           format: 1,
@@ -240,11 +240,11 @@ export function createBackupStore({
           ...getInheritedFields(earlier),
         }
         let added: StoredBackup | undefined
-        let after: Scan
+        let rescan: Scan
         try {
           await writeManifest(storage, manifestPath, manifest, signal)
-          after = await scan(destination, storage, folder, signal)
-          added = after.backups.find((each) => each.path === manifestPath)
+          rescan = await scan(destination, storage, folder, signal)
+          added = rescan.backups.find((each) => each.path === manifestPath)
           if (added === undefined || added.fileProblem !== undefined)
             throw new AppError(
               'backup.destinationRefused',
@@ -260,7 +260,7 @@ export function createBackupStore({
         }
         if (!isAvailable(destinations.find(destination).problem))
           destinations.recordProblem(destination, null)
-        await removeLeftovers(storage, manifestPath, after, signal).catch((error: unknown) =>
+        await removeLeftovers(storage, manifestPath, rescan, signal).catch((error: unknown) =>
           log('warn', 'Files of interrupted backups could not be removed', {
             destination,
             error: String(error),
@@ -294,10 +294,10 @@ export function createBackupStore({
           : damaged(cause)
       try {
         const written = new StreamMonitor(hash).tap(storage.read(dataPath(path, manifest), signal))
-        const packed = manifest.encrypted
+        const compressed = manifest.encrypted
           ? cryptStream('decrypt', written, passphraseOf(destination), toDecryptError, signal)
           : written
-        yield* plain.tap(decompressStream(packed, signal))
+        yield* plain.tap(decompressStream(compressed, signal))
       } catch (error) {
         throw isZstdError(error) ? damaged(error) : error
       }
@@ -312,7 +312,7 @@ export function createBackupStore({
       const { backups, unreadable } = await scan(destination, await open(destination, signal), '', signal)
       destinations.recordProblem(
         destination,
-        unreadable.length === 0 ? null : unreadableManifests(unreadable),
+        unreadable.length === 0 ? null : unreadableManifestsError(unreadable),
       )
       return backups
     },
@@ -337,10 +337,10 @@ export function createBackupStore({
       store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])
     },
     remove: async (backups, signal) => {
-      for (const [destination, own] of Map.groupBy(backups, (each) => each.destination)) {
+      for (const [destination, destinationBackups] of Map.groupBy(backups, (each) => each.destination)) {
         const storage = await open(destination, signal)
         const cached = new Map(store.listBackups(destination).map((each) => [each.path, each.manifest]))
-        const paths = own.map(({ path }) => path)
+        const paths = destinationBackups.map(({ path }) => path)
         const dataPaths: string[] = []
         for (const path of paths)
           dataPaths.push(dataPath(path, cached.get(path) ?? (await readManifest(storage, path, signal))))
@@ -367,7 +367,7 @@ const toSafeName = (name: string): string =>
 const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
 
 /** File names go in the hint only: alerts display the message, and the files may belong to another cluster. */
-const unreadableManifests = (paths: readonly string[]): AppError =>
+const unreadableManifestsError = (paths: readonly string[]): AppError =>
   new AppError(
     'backup.damaged',
     `${pluralize(paths.length, 'backup is not listed because its manifest is', 'backups are not listed because their manifests are')} damaged or from a newer version of Swarmdeck.`,

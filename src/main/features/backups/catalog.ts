@@ -18,10 +18,10 @@ import { createDestinationStore } from './destinationStore.ts'
 import { maskError } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { backupsHandlers } from './handlers.ts'
-import { belongsTo, claimLegacyBackups, dataIdOfBackup } from './identity.ts'
+import { belongsTo, claimLegacyBackups, dataIdOfBackup } from './backupIdentity.ts'
 import { createBackupStore } from './backupStore.ts'
 import { createScopedBackups } from './scopedBackups.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 const DESTINATION_CHECK_INTERVAL_MS = 30 * 60_000
 

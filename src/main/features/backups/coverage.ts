@@ -8,7 +8,7 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { BackupStore } from './backupTypes.ts'
 import { backupLabel } from './databaseImages.ts'
 import type { DestinationStore } from './destinationStore.ts'
-import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
 
 type Backup = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
 

@@ -81,18 +81,18 @@ export class Destinations {
       throw new AppError('object.name', `A destination named ${existing.name} already exists.`, {
         field: 'name',
       })
-    const before = isNew ? null : this.find(draft.name)
-    const { place, credentials } = this.#extractSecrets(draft, before)
+    const previous = isNew ? null : this.find(draft.name)
+    const { place, credentials } = this.#extractSecrets(draft, previous)
     const passphrase = draft.passphrase ?? null
-    const known = before === null ? null : this.passphrase(draft.name)
+    const known = previous === null ? null : this.passphrase(draft.name)
     if (passphrase !== null && known !== null && passphrase !== known)
       throw new AppError('input.invalid', 'The passphrase cannot be changed: older backups need it.', {
         field: 'passphrase',
         hint: 'To use another passphrase, add a destination with another folder.',
       })
     await this.#testAccess(place, credentials, known === null ? passphrase : null, signal)
-    const saved = { name: draft.name, place, encrypted: passphrase !== null || before?.encrypted === true }
-    store.save({ ...before, ...saved, seenAt: before?.seenAt ?? null, problem: null })
+    const saved = { name: draft.name, place, encrypted: passphrase !== null || previous?.encrypted === true }
+    store.save({ ...previous, ...saved, seenAt: previous?.seenAt ?? null, problem: null })
     await secrets.saveAll(owners.destination(draft.name), credentials)
     if (passphrase !== null) await secrets.save(owners.destinationPassphrase(draft.name), 0, passphrase)
     await this.#disconnect(draft.name)
@@ -130,15 +130,18 @@ export class Destinations {
   /** Stored secrets are reused only for the same account at the same address. */
   #extractSecrets(
     { name, place, secretKey }: DestinationDraft,
-    before: BackupDestination | null,
+    previous: BackupDestination | null,
   ): { readonly place: BackupLocation; readonly credentials: EndpointSecrets } {
-    const old = before?.place
-    const stored = old === undefined ? null : this.#loadSecrets(name, old)
+    const previousLocation = previous?.place
+    const stored = previousLocation === undefined ? null : this.#loadSecrets(name, previousLocation)
     switch (place.kind) {
       case 'folder':
         return { place, credentials: { hops: [] } }
       case 's3': {
-        const isSame = old?.kind === 's3' && old.url === place.url && old.accessKey === place.accessKey
+        const isSame =
+          previousLocation?.kind === 's3' &&
+          previousLocation.url === place.url &&
+          previousLocation.accessKey === place.accessKey
         const key = secretKey ?? (isSame ? (stored?.hops[0] ?? null) : null)
         if (key === null || key === '')
           throw new AppError('input.invalid', 'Enter the secret key.', { field: 'secretKey' })
@@ -146,7 +149,8 @@ export class Destinations {
       }
       case 'ssh': {
         const { endpoint, hops, sudo } = splitEndpoint(place.endpoint)
-        const changedHops = old?.kind === 'ssh' ? findStaleSecretHops(endpoint, old.endpoint) : null
+        const changedHops =
+          previousLocation?.kind === 'ssh' ? findStaleSecretHops(endpoint, previousLocation.endpoint) : null
         const storedHopSecret = (hop: number): string | null =>
           changedHops === null || changedHops.includes(hop) ? null : (stored?.hops[hop] ?? null)
         return {

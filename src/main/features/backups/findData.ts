@@ -6,7 +6,7 @@ import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/v
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { backupLabel } from './databaseImages.ts'
-import { shareOf } from './identity.ts'
+import { shareOf } from './backupIdentity.ts'
 import { isScratch } from './scratchContainers.ts'
 
 export interface DataSnapshot {

@@ -8,7 +8,7 @@ import type { StepProgress } from '../../core/actions/steps.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
 import { runTest, planTest } from './testBackup.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /** A test ends some time after its run started. Without this margin, a weekly test would slip to the eighth day. */

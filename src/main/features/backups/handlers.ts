@@ -13,12 +13,12 @@ import type { DestinationStore } from './destinationStore.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
 import type { DataSnapshot } from './findData.ts'
-import { belongsTo, dataIdOfBackup } from './identity.ts'
+import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
 import { previewRetention } from './previewBackup.ts'
-import { readData } from './readData.ts'
+import { readData } from './readDataInventory.ts'
 import { findSizeDrops } from './retention.ts'
 import { createScopedBackups } from './scopedBackups.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 interface BackupHandlerDeps {
   readonly clusters: Clusters

@@ -19,7 +19,7 @@ import { cleanUpScratch } from './scratchContainers.ts'
 import { isReservedName } from './swapShare.ts'
 import { createHelperContainer, putFiles, writeFiles } from './volumeFiles.ts'
 import { withTransferProgress } from './transferProgress.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 export interface LoadSource {
   readonly backup: StoredBackup
@@ -71,8 +71,8 @@ export async function* loadBackup(
         if (server === null) {
           const files: ArchiveSummary = { count: 0, samples: new Map() }
           await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
-          const holds = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
-          return { summary: holds, expected: [...new Set(files.samples.values())] }
+          const summary = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
+          return { summary, expected: [...new Set(files.samples.values())] }
         }
         const dump = { data, bytes: backup.bytes }
         if (target === null)
@@ -82,8 +82,8 @@ export async function* loadBackup(
           }
         const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
         const volume = { name: target.volume, folder: mountAt }
-        const holds = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
-        return { summary: holds, expected: [{ path: marker, bytes: null }] }
+        const summary = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
+        return { summary, expected: [{ path: marker, bytes: null }] }
       },
     )
   } catch (error) {
@@ -119,8 +119,8 @@ async function unpack(
 ): Promise<void> {
   if (target === null || target.folder === null)
     return writeFiles(engine, target?.volume ?? null, { data, logins }, signal)
-  const holder = { volume: target.volume, readOnly: false, paused: [], logins }
-  const container = await createHelperContainer(engine, holder, signal)
+  const helperOptions = { volume: target.volume, readOnly: false, paused: [], logins }
+  const container = await createHelperContainer(engine, helperOptions, signal)
   try {
     await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
   } finally {

@@ -2,7 +2,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { assessChanges } from '../services/index.ts'
@@ -18,7 +18,7 @@ import {
 } from './restorePlan.ts'
 import { checkDiskSpace } from './diskSpace.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 /** Errors: see `planRestore`. */
 export async function previewRestore(
@@ -30,15 +30,15 @@ export async function previewRestore(
   const plan = await planRestore(action, context)
   const { backup, node, volume, isInPlace, share, leftShare, server, users, from } = plan
   const names = formatList(users.map(({ name }) => name))
-  const isOne = users.length === 1
-  const day = formatUtcTime(backup.createdAt)
+  const isSingleService = users.length === 1
+  const backupTime = formatUtcTime(backup.createdAt)
   const pins = users.flatMap((service) => {
-    const after = pinConstraints(node, service.constraints, state)
-    const removed = service.constraints.filter((each) => !after.includes(each))
-    const added = after.filter((each) => !service.constraints.includes(each))
+    const newConstraints = pinConstraints(node, service.constraints, state)
+    const removed = service.constraints.filter((each) => !newConstraints.includes(each))
+    const added = newConstraints.filter((each) => !service.constraints.includes(each))
     return removed.length + added.length === 0 ? [] : [{ name: service.name, removed, added }]
   })
-  const loaded = consequence(
+  const loadConsequence = consequence(
     'busy',
     !isInPlace
       ? `The backup is loaded into the new volume ${volume} on ${node.hostname}.`
@@ -49,20 +49,20 @@ export async function previewRestore(
       ? ''
       : `It is loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords come from the backup.`,
   )
-  const moved = [
+  const moveConsequences = [
     users.length === 0
       ? consequence('idle', 'No service uses the new volume yet.')
       : consequence(
           'warn',
-          `${names} ${isOne ? 'restarts' : 'restart'} with the new volume.`,
-          `Data that ${isOne ? 'it has' : 'they have'} written since ${day} is not in the new volume${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
+          `${names} ${isSingleService ? 'restarts' : 'restart'} with the new volume.`,
+          `Data that ${isSingleService ? 'it has' : 'they have'} written since ${backupTime} is not in the new volume${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
         ),
     ...(leftShare === null
       ? []
       : [
           consequence(
             'bad',
-            `${names} ${isOne ? 'leaves' : 'leave'} the share ${leftShare}.`,
+            `${names} ${isSingleService ? 'leaves' : 'leave'} the share ${leftShare}.`,
             `The new volume is on the disk of ${node.hostname}, so all replicas run there and fail with that node. To stay on the share, restore in place.`,
           ),
         ]),
@@ -79,10 +79,10 @@ export async function previewRestore(
       ),
     ),
   ]
-  const replaced = [
+  const replaceConsequences = [
     consequence(
       'bad',
-      `The data in ${volume} is replaced with the backup from ${day}.`,
+      `The data in ${volume} is replaced with the backup from ${backupTime}.`,
       share === null
         ? `All its current files move to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
         : `All current files on the share move to its folder ${SHARE_BEFORE_PREFIX}DATE. Remove that folder after you have checked the restore.`,
@@ -92,8 +92,8 @@ export async function previewRestore(
       : [
           consequence(
             'warn',
-            `${names} ${isOne ? 'is' : 'are'} stopped ${share === null ? 'for a few seconds' : 'on every node'} at the end.`,
-            `${isOne ? 'It keeps' : 'They keep'} running while the backup loads.${share === null ? '' : ' Stop clients of the share outside this swarm yourself.'}`,
+            `${names} ${isSingleService ? 'is' : 'are'} stopped ${share === null ? 'for a few seconds' : 'on every node'} at the end.`,
+            `${isSingleService ? 'It keeps' : 'They keep'} running while the backup loads.${share === null ? '' : ' Stop clients of the share outside this swarm yourself.'}`,
           ),
         ]),
   ]
@@ -101,11 +101,11 @@ export async function previewRestore(
   const body: PreviewBody = {
     subject: backup.name,
     title: isInPlace ? `Restore ${backup.name} in place?` : `Restore ${backup.name} into ${volume}?`,
-    intro: `Backup of ${day}: ${formatPreciseBytes(backup.bytes)} from ${backup.node}.`,
+    intro: `Backup of ${backupTime}: ${formatPreciseBytes(backup.bytes)} from ${backup.node}.`,
     consequences: [
       ...sourceWarnings(plan, tools),
-      loaded,
-      ...(isInPlace ? replaced : moved),
+      loadConsequence,
+      ...(isInPlace ? replaceConsequences : moveConsequences),
       // Files go straight to a share. A database is loaded on the node's disk first.
       ...(share === null || server !== null ? checkDiskSpace(node, backup.bytes, tools) : []),
     ],

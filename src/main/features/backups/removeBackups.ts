@@ -3,11 +3,11 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
-import { seriesIdOf } from './identity.ts'
+import { seriesIdOf } from './backupIdentity.ts'
 import { findProtectedBackups } from './retention.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 type RemoveAction = ActionOf<'backup.remove'>
 

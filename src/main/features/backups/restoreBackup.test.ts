@@ -130,8 +130,8 @@ describe('the swap on a share', () => {
   }
 
   it.each([
-    ['cannot be undone', { swap: swapShare.SHARE_IS_MIXED, check: swapShare.SHARE_IS_MIXED }],
-    ['is killed', { swap: 137, check: swapShare.SHARE_IS_MIXED }],
+    ['cannot be undone', { swap: swapShare.EXIT_SWAP_INCOMPLETE, check: swapShare.EXIT_SWAP_INCOMPLETE }],
+    ['is killed', { swap: 137, check: swapShare.EXIT_SWAP_INCOMPLETE }],
     ['has an unknown result', { swap: null, check: null }],
   ])('leaves the services stopped if it %s', async (_, statuses) => {
     expect((await restore(statuses)).error).toMatch(STAYS_STOPPED)

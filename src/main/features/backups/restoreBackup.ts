@@ -5,7 +5,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -54,7 +54,7 @@ import {
   type ScriptResult,
 } from './swapVolumes.ts'
 import { verifyServicesStep, verifyVolume } from './verifyRestore.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
@@ -92,11 +92,11 @@ export async function restoreBackup(
       : [restore.cleanUpStep(), ...(await createMoveSteps(plan, action, context))]),
     ...(users.length === 0 ? [] : [verifyServicesStep(plan, tools)]),
   ]
-  const moved =
+  const usageSuffix =
     isInPlace || users.length === 0
       ? ''
       : `; ${formatList(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it`
-  const summaries = { done: () => restore.describe() + moved, describeState: () => restore.describe() }
+  const summaries = { done: () => restore.describe() + usageSuffix, describeState: () => restore.describe() }
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
@@ -119,9 +119,9 @@ async function createMoveSteps(
   return plan.users.map((service) => {
     const move = moveOf(plan, service, state)
     const options = { service: service.id, stackFile }
-    const keeper: PrepareFileSave = (engine, signal) =>
+    const prepareFileSave: PrepareFileSave = (engine, signal) =>
       tools.stackFile.prepareWrite({ ...context, engine, signal }, options, (spec) => movedSpec(spec, move))
-    return moveServiceStep(service, move, () => {}, keeper, tools)
+    return moveServiceStep(service, move, () => {}, prepareFileSave, tools)
   })
 }
 

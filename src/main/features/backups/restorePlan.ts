@@ -10,7 +10,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -35,7 +35,7 @@ import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restor
 import { isScratch } from './scratchContainers.ts'
 import { notSwappableError } from './swapVolumes.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
@@ -97,7 +97,7 @@ export async function planRestore(
     into.kind === 'newVolume'
       ? await planNewVolume(backup, into, from, context)
       : await planInPlace(backup, from, context)
-  for (const user of target.users) refuseDataLoss(user, target, database)
+  for (const user of target.users) assertNoDataLoss(user, target, database)
   const plan = { backup, server, database, ...target }
   await verifyRunningServer(plan, context)
   return plan
@@ -210,12 +210,12 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
   if (volumeKind(current.driver, current.options) !== 'local') throw notSwappableError(from)
   // Exclude services that run only on other nodes. They use different volumes with the same name.
   const users = all.users.filter(({ id, constraints }) => {
-    const own = tasks.filter(({ serviceId }) => serviceId === id)
-    return own.length === 0
+    const serviceTasks = tasks.filter(({ serviceId }) => serviceId === id)
+    return serviceTasks.length === 0
       ? meetsConstraints(node, constraints)
-      : own.some(({ nodeId }) => nodeId === node.id)
+      : serviceTasks.some(({ nodeId }) => nodeId === node.id)
   })
-  refuseUnstoppable(from, users, await findStandaloneContainers(current, context))
+  assertStoppable(from, users, await findStandaloneContainers(current, context))
   return { ...common, users, uses: all.uses, share: null, mounted: [{ nodeId: node.id, volume: from }] }
 }
 
@@ -244,11 +244,13 @@ async function planShare(
     [...new Set([name, ...instances.map(({ volume }) => volume), ...declared])],
     context,
   )
-  const hidden = runningTasks(context.state, users).find(({ nodeId }) => unreachable.includes(nodeId ?? ''))
-  if (hidden !== undefined)
+  const unreachableTask = runningTasks(context.state, users).find(({ nodeId }) =>
+    unreachable.includes(nodeId ?? ''),
+  )
+  if (unreachableTask !== undefined)
     throw new AppError(
       'volume.inUse',
-      `${hidden.name} uses ${share.address} on a node that cannot be reached, so Swarmdeck cannot verify that it stops.`,
+      `${unreachableTask.name} uses ${share.address} on a node that cannot be reached, so Swarmdeck cannot verify that it stops.`,
       { hint: 'Restore the connection to that node, or drain it first.' },
     )
   const standalone = instances.flatMap(({ users: containers, hostname }) =>
@@ -256,7 +258,7 @@ async function planShare(
       each.running && each.service === null && !isScratch(each) ? `${each.name} on ${hostname}` : [],
     ),
   )
-  refuseUnstoppable(name, users, standalone)
+  assertStoppable(name, users, standalone)
   return { users, uses, share, mounted: instances.map(({ nodeId, volume }) => ({ nodeId, volume })) }
 }
 
@@ -290,7 +292,7 @@ async function findStandaloneContainers(
 }
 
 /** Only replicated services can be stopped and started again. */
-function refuseUnstoppable(volume: string, users: readonly Service[], containers: readonly string[]): void {
+function assertStoppable(volume: string, users: readonly Service[], containers: readonly string[]): void {
   const services = users.filter(({ mode }) => mode.kind !== 'replicated').map(({ name }) => name)
   const names = [...services, ...containers]
   if (names.length === 0) return
@@ -307,12 +309,12 @@ function refuseUnstoppable(volume: string, users: readonly Service[], containers
 }
 
 /** Throws if restarting this database would lose data that is not in the backup. */
-function refuseDataLoss(
+function assertNoDataLoss(
   { id, name, database }: Service,
   { uses }: Target,
-  dumped: DatabaseStorage | null,
+  restoredDatabase: DatabaseStorage | null,
 ): void {
-  if (database === undefined || database === dumped) return
+  if (database === undefined || database === restoredDatabase) return
   if (database.hiddenMount !== null)
     throw new AppError(
       'input.invalid',
@@ -323,7 +325,7 @@ function refuseDataLoss(
       },
     )
   const sharesVolume = uses.some(({ serviceId, folder }) => serviceId === id && folder === database.folder)
-  if (dumped !== null && sharesVolume && database.marker !== dumped.marker)
+  if (restoredDatabase !== null && sharesVolume && database.marker !== restoredDatabase.marker)
     throw new AppError(
       'input.invalid',
       `${name} keeps another database in the same volume, and would start empty.`,
@@ -427,8 +429,11 @@ export function pinConstraints(
 ): string[] {
   const all = [...nodes.values()]
   const node = all.filter((each) => each.id === id)
-  const kept = constraints.filter((each) => node.every((one) => meetsConstraints(one, [each])))
-  if (all.every((each) => each.id === id || !meetsConstraints(each, kept))) return kept
+  const satisfiedConstraints = constraints.filter((each) =>
+    node.every((one) => meetsConstraints(one, [each])),
+  )
+  if (all.every((each) => each.id === id || !meetsConstraints(each, satisfiedConstraints)))
+    return satisfiedConstraints
   const isUniqueHostname = all.filter((each) => each.hostname === hostname).length === 1
-  return [...kept, isUniqueHostname ? `node.hostname==${hostname}` : `node.id==${id}`]
+  return [...satisfiedConstraints, isUniqueHostname ? `node.hostname==${hostname}` : `node.id==${id}`]
 }

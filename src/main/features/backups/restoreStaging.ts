@@ -8,8 +8,13 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { createVolume, listVolumeContainers, removeVolume, inspectVolume } from '../storage/index.ts'
 import { isAbandoned, scratchLabel, scratchLabels } from './scratchContainers.ts'
-import { runShareScript, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, describeFileFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
+import { runShareScript, EXIT_SWAP_INCOMPLETE, shareStagingFolder } from './swapShare.ts'
+import {
+  EXIT_SWAP_NOT_STARTED,
+  describeFileFailure,
+  runVolumeScript,
+  type ScriptResult,
+} from './swapVolumes.ts'
 
 /** Holds a `Staging` as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'
@@ -62,7 +67,7 @@ export async function removeStaging(
   if ((await inspectVolume(engine, staging.staging, signal)) === null) return { isUntouched }
   const job = { host, image, logins, volume: target }
   const failure = (result: ScriptResult): AppError =>
-    result.status === SHARE_IS_MIXED
+    result.status === EXIT_SWAP_INCOMPLETE
       ? mixedShareError(staging)
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Mounting a volume that is gone would create an empty one.
@@ -71,7 +76,7 @@ export async function removeStaging(
     if (result.status !== 0) throw failure(result)
   } else if (!isShare && needsRepair) {
     const result = await runVolumeScript(job, 'repair', staging, signal)
-    isUntouched = result.status === BEFORE_IS_UNUSED
+    isUntouched = result.status === EXIT_SWAP_NOT_STARTED
     if (isUntouched && before !== null) await removeVolume(engine, before, false, signal)
     else if (result.status !== 0) throw failure(result)
   }

@@ -12,7 +12,7 @@ import {
   type VolumeUsage,
 } from '../storage/index.ts'
 
-const MOUNT_BY_HAND = 'Restore into a new volume without moving services, then mount it'
+const MANUAL_MOUNT_HINT = 'Restore into a new volume without moving services, then mount it'
 
 /**
  * Returns the volume that was backed up, or its replacement if services now mount a different one.
@@ -31,16 +31,16 @@ export function findCurrentVolume(
       ? mount.name === service
       : recorded.some((each) => each.service === mount.name && each.target === mount.target),
   )
-  const [only, ...others] = new Set(matches.map(({ source }) => source))
+  const [firstMatch, ...others] = new Set(matches.map(({ source }) => source))
   // Older manifests lack mount targets, so accept a replacement only if its name is derived from the original name.
   const stem = original.replace(/-\d+$/, '')
-  const isSuccessor = recorded !== undefined || only?.startsWith(`${stem}-`) === true
-  if (only !== undefined && others.length === 0 && isSuccessor) return only
-  if (!serviceExists && only === undefined) return original
+  const isSuccessor = recorded !== undefined || firstMatch?.startsWith(`${stem}-`) === true
+  if (firstMatch !== undefined && others.length === 0 && isSuccessor) return firstMatch
+  if (!serviceExists && firstMatch === undefined) return original
   return new AppError(
     'input.invalid',
     `No service mounts ${original} anymore, and it is not clear which volume${service === null ? '' : ` of ${service}`} has replaced it.`,
-    { field: 'into', hint: `${MOUNT_BY_HAND} in the service.` },
+    { field: 'into', hint: `${MANUAL_MOUNT_HINT} in the service.` },
   )
 }
 
@@ -51,7 +51,7 @@ export function findDatabaseVolume(service: string, storage: DatabaseStorage): s
   const reason = whyNoMount ?? `Its data is in a ${mount?.type ?? ''} mount at ${mountAt}, not in a volume.`
   return new AppError('input.invalid', `The data of ${service} cannot be replaced. ${reason}`, {
     field: 'into',
-    hint: `${MOUNT_BY_HAND} at ${mountAt}.`,
+    hint: `${MANUAL_MOUNT_HINT} at ${mountAt}.`,
   })
 }
 
@@ -69,7 +69,7 @@ export function findVolumeInUse(
   { instances, unreachable }: Pick<VolumeUsage, 'instances' | 'unreachable'>,
   { volume, origin, users, taskNodeIds }: Usage,
 ): VolumeInstance {
-  const refuse = (message: string): AppError =>
+  const createError = (message: string): AppError =>
     new AppError('input.invalid', message, {
       field: 'into',
       hint: 'Restore into a new volume on the node of your choice.',
@@ -77,11 +77,13 @@ export function findVolumeInUse(
   const running = instances.filter(
     ({ node, holders }) => taskNodeIds.has(node.id) || holders.some((holder) => holder.running),
   )
-  const hidden = unreachable.filter(({ node }) => taskNodeIds.has(node.id)).map(({ node }) => node.hostname)
+  const unreachableHostnames = unreachable
+    .filter(({ node }) => taskNodeIds.has(node.id))
+    .map(({ node }) => node.hostname)
   const eligible = instances.filter(
     ({ node }) => users.length === 0 || users.some(({ constraints }) => meetsConstraints(node, constraints)),
   )
-  const candidates = running.length > 0 || hidden.length > 0 ? running : eligible
+  const candidates = running.length > 0 || unreachableHostnames.length > 0 ? running : eligible
   const [first] = candidates
   const location = first === undefined ? null : getVolumeLocation(first)
   if (
@@ -92,10 +94,12 @@ export function findVolumeInUse(
     return first
   const atOrigin = candidates.find(({ node }) => node.hostname === origin)
   if (atOrigin !== undefined) return atOrigin
-  if (hidden.length > 0)
-    throw refuse(`${volume} is in use on ${formatList(hidden)}, which cannot be reached.`)
+  if (unreachableHostnames.length > 0)
+    throw createError(`${volume} is in use on ${formatList(unreachableHostnames)}, which cannot be reached.`)
   if (first === undefined)
-    throw refuse(`The volume ${volume} was not found on any reachable node where its services can run.`)
+    throw createError(`The volume ${volume} was not found on any reachable node where its services can run.`)
   if (candidates.length === 1) return first
-  throw refuse(`${formatList(candidates.map(({ node }) => node.hostname))} each have a volume ${volume}.`)
+  throw createError(
+    `${formatList(candidates.map(({ node }) => node.hostname))} each have a volume ${volume}.`,
+  )
 }

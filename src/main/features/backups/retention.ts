@@ -7,7 +7,7 @@ import {
   type RetentionPolicy,
 } from '../../../shared/model/backup.ts'
 import type { StoredBackup } from './backupTypes.ts'
-import { isLegacy } from './identity.ts'
+import { isLegacy } from './backupIdentity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
 /** A size drop is reported if a backup falls below this fraction of the previous size and shrinks by `MIN_DROP_BYTES` or more. */
@@ -23,7 +23,7 @@ export interface SizeDrop {
   readonly small: StoredBackup
 }
 
-export const isDrop = (before: StoredBackup, after: StoredBackup): boolean =>
+export const isSizeDrop = (before: StoredBackup, after: StoredBackup): boolean =>
   (after.empty === true && before.empty !== true) ||
   (after.bytes < before.bytes * DROP_RATIO && before.bytes - after.bytes >= MIN_DROP_BYTES)
 
@@ -42,7 +42,7 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   )
   const drops = compared.flatMap((small, index): SizeDrop[] => {
     const full = compared[index + 1]
-    return full !== undefined && isDrop(full, small) ? [{ full, small }] : []
+    return full !== undefined && isSizeDrop(full, small) ? [{ full, small }] : []
   })
   const [newest] = compared
   if (drops.length === 0 && since === undefined && newest?.empty === true)
@@ -66,21 +66,21 @@ export function findExpiredBackups(
   now: Date,
 ): StoredBackup[] {
   // Also keep the first undersized backup, so that the size drop can still be detected.
-  const spared = new Set([
+  const protectedBackups = new Set([
     ...findProtectedBackups(series),
     ...findSizeDrops(series).map(({ small }) => small),
   ])
   const lastPassed = series.find((backup) => isUsable(backup) && backup.tested !== undefined)
-  if (lastPassed !== undefined && latestTest(series)?.passed === false) spared.add(lastPassed)
+  if (lastPassed !== undefined && latestTest(series)?.passed === false) protectedBackups.add(lastPassed)
   const cutoff = now.getTime() - keep.days * DAY_MS
   const expired: StoredBackup[] = []
-  let usable = 0
+  let usableCount = 0
   for (const backup of series) {
     if (isLegacy(backup) || backup.ruleId !== ruleId) continue
-    if (usable >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !spared.has(backup))
+    if (usableCount >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !protectedBackups.has(backup))
       expired.push(backup)
     // Backups dated in the future (clock skew) do not count toward the number to keep.
-    if (isUsable(backup) && Date.parse(backup.createdAt) <= now.getTime()) usable += 1
+    if (isUsable(backup) && Date.parse(backup.createdAt) <= now.getTime()) usableCount += 1
   }
   return expired
 }

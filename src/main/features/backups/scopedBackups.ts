@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
 import type { Log } from '../../core/deps.ts'
 import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './backupTypes.ts'
-import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
 import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
 import { findExpiredBackups } from './retention.ts'
 

@@ -5,7 +5,7 @@ import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
 /** Exit status: the share holds a mix of earlier and restored content, and nothing may be deleted. */
-export const SHARE_IS_MIXED = 81
+export const EXIT_SWAP_INCOMPLETE = 81
 
 /** Top-level entries that belong to Swarmdeck or to the file server. They are neither moved away nor restored. */
 const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
@@ -20,7 +20,7 @@ const RESERVED_PATTERN = [
 ].join('|')
 
 const START = 'cd "$1" || exit 1; stage=$2 before=$3'
-const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${SHARE_IS_MIXED}`
+const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${EXIT_SWAP_INCOMPLETE}`
 
 /** Arguments: the share's mount point, the staging folder and the folder for the earlier content. */
 export const shareScripts = {
@@ -41,9 +41,9 @@ export const shareScripts = {
     '[ -d "$stage/volume" ] && mkdir -m 700 "$before" && touch "$stage/swapping" || exit 1',
     'if move . "$before"; then',
     '  if move "$stage/volume" .; then rm "$stage/swapping"; exit 0; fi',
-    `  move . "$stage/volume" || exit ${SHARE_IS_MIXED}`,
+    `  move . "$stage/volume" || exit ${EXIT_SWAP_INCOMPLETE}`,
     'fi',
-    `move "$before" . || exit ${SHARE_IS_MIXED}`,
+    `move "$before" . || exit ${EXIT_SWAP_INCOMPLETE}`,
     'rmdir "$before"; rm "$stage/swapping"; exit 1',
   ].join('\n'),
   check: [START, EXIT_IF_MIXED].join('\n'),

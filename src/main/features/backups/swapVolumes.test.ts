@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { SHARE_IS_MIXED, shareScripts } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, describeFileFailure, volumeScripts } from './swapVolumes.ts'
+import { EXIT_SWAP_INCOMPLETE, shareScripts } from './swapShare.ts'
+import { EXIT_SWAP_NOT_STARTED, describeFileFailure, volumeScripts } from './swapVolumes.ts'
 
 /** A path that ends in a slash is a folder. */
 function folderWith(entries: Record<string, string>, ...args: string[]) {
@@ -55,7 +55,7 @@ describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
   it('puts the earlier data back if the backup cannot be moved in', () => {
     const { run, files } = volumes({ ...loaded, 'before/_data/': '' })
     expect(run(failingMove('staging/*', volumeScripts.swap))).toBe(1)
-    expect(run(volumeScripts.repair)).toBe(BEFORE_IS_UNUSED)
+    expect(run(volumeScripts.repair)).toBe(EXIT_SWAP_NOT_STARTED)
     expect(files()).toEqual(loaded)
   })
 
@@ -113,7 +113,10 @@ describe.skipIf(process.platform === 'win32')('swapping the content of a share',
     const { run, files } = share()
     run(`mv() { case $1 in */volume/z) exit 137 ;; esac; command mv "$@"; }\n${shareScripts.swap}`)
     const interrupted = files()
-    expect([run(shareScripts.check), run(shareScripts.clean)]).toEqual([SHARE_IS_MIXED, SHARE_IS_MIXED])
+    expect([run(shareScripts.check), run(shareScripts.clean)]).toEqual([
+      EXIT_SWAP_INCOMPLETE,
+      EXIT_SWAP_INCOMPLETE,
+    ])
     expect(files()).toEqual(interrupted)
     expect(interrupted).toMatchObject({ [`${before}/a`]: 'earlier', [`${stage}/volume/z`]: 'backup' })
   })

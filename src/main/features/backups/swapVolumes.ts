@@ -13,7 +13,7 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
-export const BEFORE_IS_UNUSED = 80
+export const EXIT_SWAP_NOT_STARTED = 80
 
 const START = 'cd "$1" || exit 1; staged=$2/_data target=$3/_data before=${4:+$4/_data}'
 
@@ -34,7 +34,7 @@ export const volumeScripts = {
     START,
     'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
     '[ -n "$before" ] && [ -d "$4" ] && [ -d "$staged" ] || exit 0',
-    `[ -e "$before" ] && ! rmdir "$before" || exit ${BEFORE_IS_UNUSED}`,
+    `[ -e "$before" ] && ! rmdir "$before" || exit ${EXIT_SWAP_NOT_STARTED}`,
   ].join('\n'),
 } as const
 

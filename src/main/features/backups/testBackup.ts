@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Step } from '../../core/actions/steps.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { checkReachability } from '../nodes/index.ts'
@@ -14,7 +14,7 @@ import { loadBackup, type LoadSource } from './loadBackup.ts'
 import { isEmptySummary } from './manifests.ts'
 import { checkDiskSpace } from './diskSpace.ts'
 import { serverOf } from './restorePlan.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 type TestAction = ActionOf<'backup.test'>
 
@@ -119,14 +119,14 @@ export async function testBackup(
       return { state: 'done', detail: summary }
     },
   }
-  const closing = {
+  const summaries = {
     done: () =>
       `The backup of ${backup.name} ${backup.empty === true || isEmptySummary(summary) ? 'is empty' : 'can be restored'}: ${summary}`,
     describeState: () => 'Services and their data were not touched',
   }
   return {
     target: { kind: 'volume', id: null, name: backup.name },
-    follow: { kind: 'steps', run: (each, stop) => runSteps([step], closing, each, stop) },
+    follow: { kind: 'steps', run: (each, stop) => runSteps([step], summaries, each, stop) },
     warnings: [],
     undo: null,
     action,

@@ -10,7 +10,7 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isAvailableManager } from '../nodes/index.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { changeSwarm, isAutolocked, readSwarm, unchanged } from './rawSwarm.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type AutolockAction = ActionOf<'swarm.autolock'>
 export type RotateUnlockKeyAction = ActionOf<'swarm.rotateUnlockKey'>
@@ -30,9 +30,9 @@ export async function setAutolock(
   )
   const wasOn = isAutolocked(before)
   // Turning autolock on generates a new key. As with a rotation, it replaces a previously saved key.
-  const replaces = !wasOn && unlockKeys.current(before.ID) !== null
+  const replacesSavedKey = !wasOn && unlockKeys.current(before.ID) !== null
   const message = action.on
-    ? action.keepKey || replaces
+    ? action.keepKey || replacesSavedKey
       ? await saveKey(engine, unlockKeys, before.ID, signal)
       : null
     : await releaseKey(engine, unlockKeys, before.ID, signal)
@@ -62,12 +62,12 @@ export async function rotateUnlockKey(
 ): Promise<AcceptedAction> {
   if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOffError()
   const before = await changeSwarm(engine, unchanged, { rotateManagerUnlockKey: 'true' }, signal)
-  const replaced =
+  const saveMessage =
     unlockKeys.current(before.ID) === null ? null : await saveKey(engine, unlockKeys, before.ID, signal)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: { kind: 'nothing', detail: 'The unlock key was rotated' },
-    warnings: replaced === null ? [] : [replaced],
+    warnings: saveMessage === null ? [] : [saveMessage],
     undo: null,
     action,
   }

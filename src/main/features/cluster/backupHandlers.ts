@@ -1,7 +1,7 @@
 // Lists, downloads and deletes Raft backups. Downloads and deletions are recorded in the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
-import type { Backups } from './backups/backups.ts'
+import type { Backups } from './backups/raftBackupStore.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { BackupKeys, UnlockKeys } from './backups/unlockKeyStore.ts'

@@ -4,7 +4,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -14,7 +14,7 @@ import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupGuard.ts'
 import type { BackupAction } from './backupSwarm.ts'
 import { assertNoBackupRunning } from './backupLock.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 
 /**
@@ -44,12 +44,12 @@ export async function backupPreview(
     return mode?.kind === 'replicated' && mode.replicas === 1
   }).length
   const { hostname: name } = node
-  const ownEngine = async (deadline: AbortSignal): Promise<Engine> => {
+  const getNodeEngine = async (deadline: AbortSignal): Promise<Engine> => {
     if (membership.nodeId === node.id) return engine
     if (tools === undefined) throw new AppError('internal', 'There is no connection to that node.')
     return (await tools.nodeHost(node.id, deadline)).engine(deadline)
   }
-  const standalone = await previewStandaloneContainers(ownEngine, name, signal)
+  const standalone = await previewStandaloneContainers(getNodeEngine, name, signal)
   return {
     title: `Back up ${name}?`,
     intro: `Docker on ${name} stops for a few seconds while its Raft state is copied.`,
@@ -110,14 +110,14 @@ function quorumConsequence({ hostname: name, manager }: SwarmNode, remaining: Re
 
 function taskConsequence(tasks: number, singleReplicaCount: number, name: string): Consequence {
   if (tasks === 0) return consequence('ok', `No tasks are running on ${name}.`)
-  const gap =
+  const singleReplicaNote =
     singleReplicaCount === 0
       ? ''
       : ` ${pluralize(singleReplicaCount, 'service')} ${singleReplicaCount === 1 ? 'has its' : 'have their'} only replica on this node.`
   return consequence(
     'warn',
     `${pluralize(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'} on ${name}.`,
-    `Swarm restarts them on this node or another.${gap} Drain the node first to avoid downtime.`,
+    `Swarm restarts them on this node or another.${singleReplicaNote} Drain the node first to avoid downtime.`,
   )
 }
 

@@ -7,7 +7,7 @@ import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { StepsSummary, StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { isAvailableManager } from '../nodes/index.ts'
@@ -25,7 +25,7 @@ import type { EngineService } from './raftState/engineService.ts'
 import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
 import { changes } from './raftState/stateChanges.ts'
 import { downloadArchive, reportProgress } from './raftState/transfer.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export interface BackupContext {
   readonly node: SwarmNode
@@ -54,7 +54,7 @@ export function backupSteps(
   const shell = async (signal: AbortSignal): Promise<Shell> => (await host(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
   const job = new OfflineJob(name, shell)
-  let inspected: (RaftMachine & { readonly service: EngineService }) | null = null
+  let nodeInfo: (RaftMachine & { readonly service: EngineService }) | null = null
   let wasStopped = false
   let hasRejoined = false
   let copiedAt = ''
@@ -72,7 +72,7 @@ export function backupSteps(
       assertFreeSpace(machine, 2 * stateBytes + ARCHIVE_OVERHEAD_BYTES, name)
       const remaining = await readRemainingQuorum(tools, signal)
       assertCanBackUp(node, remaining, context.consent)
-      inspected = { ...machine, service }
+      nodeInfo = { ...machine, service }
       const quorumText =
         remaining.managers === 1
           ? 'the only manager'
@@ -83,8 +83,8 @@ export function backupSteps(
   const stop: Step = {
     title: `Stop Docker on ${name}`,
     async *run(_, signal) {
-      if (inspected === null) throw new AppError('internal', 'The node has not been inspected.')
-      const { rootDir, service } = inspected
+      if (nodeInfo === null) throw new AppError('internal', 'The node has not been inspected.')
+      const { rootDir, service } = nodeInfo
       yield* job.start({ rootDir, service, ...changes.copy }, signal)
       wasStopped = true
       return yield* waitForPhase('changing', 'Stopped', signal)
@@ -130,13 +130,13 @@ export function backupSteps(
     title: 'Download and verify the backup',
     async *run(_, signal) {
       const packed = yield* job.waitForPhase('packed', signal)
-      if (packed.kind === 'running' || packed.status.phase !== 'packed' || inspected === null) {
+      if (packed.kind === 'running' || packed.status.phase !== 'packed' || nodeInfo === null) {
         throw packed.kind === 'running' && packed.error !== null
           ? packed.error
           : new AppError('engine.failed', `The backup archive could not be created on ${name}.`)
       }
       const archive = packed.status
-      const workDir = await job.getWorkDir(inspected.rootDir, signal)
+      const workDir = await job.getWorkDir(nodeInfo.rootDir, signal)
       const counter = { done: 0, waiting: '' }
       const facts = {
         swarmId: context.swarmId,
@@ -152,8 +152,12 @@ export function backupSteps(
         signal,
         limitMs: RECONNECT_TIMEOUT_MS,
       })
-      const adding = backups.add(facts, bytes, signal)
-      saved = yield* reportProgress(adding, { counter, total: archive.bytes, verb: 'Downloaded' }, signal)
+      const pendingSave = backups.add(facts, bytes, signal)
+      saved = yield* reportProgress(
+        pendingSave,
+        { counter, total: archive.bytes, verb: 'Downloaded' },
+        signal,
+      )
       if (context.key !== '') await backupKeys.save(saved, context.key)
       return {
         state: 'done',
@@ -165,8 +169,8 @@ export function backupSteps(
     title: `Delete temporary files on ${name}`,
     always: true,
     async *run(_, signal) {
-      const isGone = yield* job.close(signal)
-      return isGone
+      const wasDeleted = yield* job.close(signal)
+      return wasDeleted
         ? { state: 'done', detail: 'Deleted' }
         : { state: 'skipped', detail: 'They are deleted automatically within 15 minutes' }
     },
@@ -175,7 +179,7 @@ export function backupSteps(
   const overlays = createOverlayRepair({
     name,
     host,
-    stopped: () => (wasStopped ? inspected : null),
+    stopped: () => (wasStopped ? nodeInfo : null),
     mayStop: async (tools, signal) => context.consent || (await readRemainingQuorum(tools, signal)).holds,
   })
   const steps = [
@@ -246,7 +250,7 @@ const PROBE_TIMEOUT_MS = 10_000
  */
 async function probeManagers(
   nodes: readonly SwarmNode[],
-  except: string,
+  excludedNodeId: string,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<SwarmNode[]> {
@@ -254,7 +258,7 @@ async function probeManagers(
     nodes.map(async (node) => {
       const { id, manager } = node
       if (
-        id === except ||
+        id === excludedNodeId ||
         manager === null ||
         !isAvailableManager(node) ||
         (await isParticipating(id, tools, signal))

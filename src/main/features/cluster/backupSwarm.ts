@@ -9,7 +9,7 @@ import { assertCanBackUp, quorumWithout } from './backupGuard.ts'
 import { backupSteps } from './backupSteps.ts'
 import { withBackupLock, assertNoBackupRunning } from './backupLock.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type BackupAction = ActionOf<'swarm.backup'>
 

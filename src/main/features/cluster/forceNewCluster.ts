@@ -5,7 +5,7 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { forceNewSteps } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 /** Throws the errors of `readSurvivor`. */
 export async function forceNew(

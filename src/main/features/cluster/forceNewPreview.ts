@@ -5,8 +5,8 @@ import { consequence, formatList } from '../../core/actions/consequence.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { addressesOf } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
-import type { ClusterTools } from './tools.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 /** Throws the same errors as the action. */
 export async function forceNewPreview(
@@ -19,7 +19,7 @@ export async function forceNewPreview(
   const { standing, key, outside } = survivor
   const { name } = standing
   const { advertise } = addressesOf(survivor, action.advertiseAddr)
-  const lost = standing.managers
+  const lostManagerAddresses = standing.managers
     .filter(({ nodeId }) => nodeId !== standing.nodeId)
     .map(({ address }) => address)
   return {
@@ -28,9 +28,9 @@ export async function forceNewPreview(
     consequences: [
       consequence(
         'bad',
-        lost.length === 0
+        lostManagerAddresses.length === 0
           ? 'The other managers lose their manager role.'
-          : `${formatList(lost)} ${lost.length === 1 ? 'loses its' : 'lose their'} manager role.`,
+          : `${formatList(lostManagerAddresses)} ${lostManagerAddresses.length === 1 ? 'loses its' : 'lose their'} manager role.`,
         'Continue only if they are permanently lost. If they still have quorum among themselves, their recent changes are lost when they reconnect to this node.',
       ),
       outside

@@ -10,7 +10,7 @@ import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
 import { backupHandlers, type BackupHandlerDeps } from './backupHandlers.ts'
 import { forgetKey, saveCurrentKey, readUnlockKey } from './unlockKey.ts'
 import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export interface SwarmHandlerDeps
   extends Pick<ClusterTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupHandlerDeps, 'audit'> {

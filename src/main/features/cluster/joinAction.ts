@@ -9,7 +9,7 @@ import {
   createJoinTimeoutError,
   readMembership,
   type SwarmMembership,
-} from '../../core/docker/membership.ts'
+} from '../../core/docker/swarmMembership.ts'
 import { toJoinError } from '../../core/docker/membershipError.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'

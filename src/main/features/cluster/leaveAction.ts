@@ -4,11 +4,11 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { leaveSwarm, readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { leaveSwarm, readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isAvailableManager, forcible } from '../nodes/index.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 /** Leaving normally takes a second or two. */
 const LEAVE_TIMEOUT_MS = 25_000

@@ -4,7 +4,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { parseList } from '../../core/docker/fieldSchemas.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
@@ -18,7 +18,7 @@ import {
   type LeaveAction,
   type LeaveImpact,
 } from './leaveAction.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 /** Less detail is available on a worker, a locked manager or without a leader. Throws as the action does. */
 export async function leavePreview(

@@ -5,7 +5,7 @@ import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
-import { initSwarm, readMembership } from '../../core/docker/membership.ts'
+import { initSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { lacksOverlays, overlaysHint } from '../../core/state/overlayCheck.ts'
@@ -86,11 +86,14 @@ export async function* startNewCluster(
       log: [`${reason} before Docker responded`],
     }
     // Wait for an init in progress. Failing now would roll the state back while Docker is using it.
-    const alone = yield* retryTransient(async (each) => isOnlyManager(name, await engine(each), each), {
-      signal,
-      limitMs: INIT_TIMEOUT_MS,
-    })
-    if (alone) return
+    const isSoleManager = yield* retryTransient(
+      async (each) => isOnlyManager(name, await engine(each), each),
+      {
+        signal,
+        limitMs: INIT_TIMEOUT_MS,
+      },
+    )
+    if (isSoleManager) return
     if (error.code === 'timeout') throw error
     await sendInit()
   }
@@ -126,11 +129,11 @@ export async function* waitForLeadership(
     signal,
     timeoutMs: LEADER_TIMEOUT_MS,
   })
-  const lacking = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
+  const areOverlaysBroken = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
     signal,
     limitMs: LEADER_TIMEOUT_MS,
   })
-  if (lacking) {
+  if (areOverlaysBroken) {
     const detail = `${name} is the leader, but cannot create overlay networks`
     yield { detail, log: [`${detail}. ${overlaysHint}`] }
   }

@@ -4,7 +4,7 @@ import type { Host } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
 import type { RaftMachine } from './raftState/inspectNode.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { lacksOverlays, MAX_DOCKER_RESTARTS, overlaysHint } from '../../core/state/overlayCheck.ts'
 import { readUnlockKey } from './unlockKey.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -38,14 +38,17 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
     async *run(tools, signal) {
       const machine = stopped()
       if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
-      for (let starts = 0; ; starts += 1) {
-        const lacking = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
-          signal,
-          limitMs: REJOIN_TIMEOUT_MS,
-        })
-        if (!lacking) return { state: 'done', detail: 'Working' }
+      for (let restartCount = 0; ; restartCount += 1) {
+        const areOverlaysBroken = yield* retryTransient(
+          async (each) => lacksOverlays(await engine(each), each),
+          {
+            signal,
+            limitMs: REJOIN_TIMEOUT_MS,
+          },
+        )
+        if (!areOverlaysBroken) return { state: 'done', detail: 'Working' }
         const problem = `${name} is unlocked, but cannot create overlay networks`
-        if (starts === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
+        if (restartCount === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
           const error = new AppError('engine.failed', `${problem}.`, { hint: overlaysHint })
           return { state: 'failed', detail: problem, error }
         }

@@ -3,8 +3,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { STALL_TIMEOUT_MS, stallError } from '../../core/actions/deadlines.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import { STALL_TIMEOUT_MS, stallError } from '../../core/actions/timeouts.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { followRole } from '../../core/actions/followRole.ts'
 import {
   retryRequest,
@@ -17,7 +17,7 @@ import {
 } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { changeRoleWithRetry, describeRoleEffects } from '../nodes/index.ts'
@@ -27,7 +27,7 @@ import {
   redirectCommand,
   REDIRECT_TTL_SECONDS,
 } from './addressRedirect.ts'
-import { type RenewContext, readRenewContext, type RenewAction } from './renewContext.ts'
+import { type RenewContext, readRenewContext, type RenewAction } from './renewAddressContext.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** Only the steps make changes. Throws the errors of `readRenewContext`. */

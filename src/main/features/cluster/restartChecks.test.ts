@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import type { SwarmMembership } from '../../core/docker/membership.ts'
+import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { createRejoinCheck } from './restartChecks.ts'
 
 afterEach(() => void vi.useRealTimers())

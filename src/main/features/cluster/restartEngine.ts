@@ -5,12 +5,12 @@ import type { Host } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
 import { changes } from './raftState/stateChanges.ts'
 import { inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { dockerRootDir } from './restartChecks.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 /**
  * Throws `engine.conflict` if the node is active or locked, `engine.failed` if its init system is unknown,

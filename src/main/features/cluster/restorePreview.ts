@@ -12,14 +12,14 @@ import {
   type RaftMachine,
 } from './raftState/inspectNode.ts'
 import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { dockerRootDir } from './restartChecks.ts'
 import { findRunningSwarm } from './runningSwarm.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 /** Throws the same errors as the action and its first step. */
 export async function restorePreview(

@@ -5,7 +5,7 @@ import type { Backup } from '../../../shared/model/swarm.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { StepProgress, StepsSummary, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import type { SwarmMembership } from '../../core/docker/membership.ts'
+import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
 import { inspectWithRetry, stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from './journaledStepText.ts'
@@ -25,7 +25,7 @@ import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftS
 import { changes } from './raftState/stateChanges.ts'
 import { uploadArchive } from './raftState/transfer.ts'
 import { adaptState, unpack, unpackedBytes, type AdaptedState } from './raftState/unpack.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export interface RestoreContext {
   readonly backup: Backup
@@ -66,7 +66,7 @@ export function restoreSteps(
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
   const job = new OfflineJob(name, shell)
-  const savedAs = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
+  const previousStateFolder = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
   let checkResult: CheckResult | null = null
   let adapted: AdaptedState | null = null
   /** True while the backup is in place of the previous state. */
@@ -123,7 +123,7 @@ export function restoreSteps(
     title: `Stop Docker on ${name} and replace the swarm state`,
     async *run(_, signal) {
       const { machine, service } = getCheckResult()
-      yield* job.start({ rootDir: machine.rootDir, service, ...changes.replace(savedAs) }, signal)
+      yield* job.start({ rootDir: machine.rootDir, service, ...changes.replace(previousStateFolder) }, signal)
       const reached = yield* job.waitForPhase('trying', signal)
       if (reached.kind === 'running') {
         if (reached.error !== null) throw reached.error
@@ -132,7 +132,7 @@ export function restoreSteps(
       replaced = true
       return {
         state: 'done',
-        detail: replacedDetail(machine.member ? `${machine.rootDir}/${savedAs}` : null),
+        detail: replacedDetail(machine.member ? `${machine.rootDir}/${previousStateFolder}` : null),
       }
     },
   }
@@ -182,13 +182,16 @@ export function restoreSteps(
     title: 'Clean up',
     always: true,
     async *run(_, signal) {
-      const undone = replaced || job.isPending ? yield* rollBackUnlessLeader(signal) : 'Nothing was changed'
+      const rollbackMessage =
+        replaced || job.isPending ? yield* rollBackUnlessLeader(signal) : 'Nothing was changed'
       if (isLeader && adapted?.locked === true)
         yield* waitForKeyEncryption(shell, getCheckResult().machine.rootDir, name, signal)
-      const isGone = yield* job.close(signal)
+      const wasDeleted = yield* job.close(signal)
       return {
         state: 'done',
-        detail: isGone ? undone : `${undone}; the uploaded files will be deleted automatically`,
+        detail: wasDeleted
+          ? rollbackMessage
+          : `${rollbackMessage}; the uploaded files will be deleted automatically`,
       }
     },
   }
@@ -221,7 +224,10 @@ export function restoreSteps(
     if (isLeader) return 'Uploaded files deleted'
     yield { detail: 'Restoring the previous state', log: ['Restoring the previous state'] }
     const { machine, service } = getCheckResult()
-    yield* job.rollBack({ rootDir: machine.rootDir, service, ...changes.putBack(savedAs) }, signal)
+    yield* job.rollBack(
+      { rootDir: machine.rootDir, service, ...changes.putBack(previousStateFolder) },
+      signal,
+    )
     replaced = false
     return 'The previous state is restored, and Docker is running'
   }

@@ -3,12 +3,12 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { keyRequiredError } from './raftState/unpack.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { restoreSteps } from './restoreSteps.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type RestoreAction = ActionOf<'swarm.restore'>
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { findRunningSwarm } from './runningSwarm.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'

@@ -4,9 +4,9 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { isActiveManager } from './restartChecks.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 /** Short, because a manager responds immediately if its swarm has a leader. */
 const REQUEST_TIMEOUT_MS = 5000

@@ -3,12 +3,12 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { dockerRootDir } from './restartChecks.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 

@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { lacksOverlays, overlaysHint } from '../../core/state/overlayCheck.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
@@ -12,7 +12,7 @@ import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/a
 import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type UnlockAction = ActionOf<'swarm.unlock'>
 
@@ -133,7 +133,7 @@ async function requestUnlock(
   const polling = new AbortController()
   const attempt: UnlockAttempt = { isSettled: false, error: null }
   signal.addEventListener('abort', giveUp)
-  const asked = rawRequest(
+  const unlockRequest = rawRequest(
     engine,
     { method: 'POST', path: '/swarm/unlock', body: { UnlockKey: key }, about: 'unlocking' },
     AbortSignal.any([controller.signal, AbortSignal.timeout(UNLOCK_TIMEOUT_MS)]),
@@ -146,20 +146,20 @@ async function requestUnlock(
       attempt.isSettled = true
     })
   try {
-    await Promise.race([asked, waitUntilUnlocked(engine, AbortSignal.any([signal, polling.signal]))])
+    await Promise.race([unlockRequest, waitUntilUnlocked(engine, AbortSignal.any([signal, polling.signal]))])
     return attempt
   } finally {
     polling.abort()
     signal.removeEventListener('abort', giveUp)
-    asked.catch(() => {})
+    unlockRequest.catch(() => {})
   }
 }
 
 /** Requires two consecutive readings, because Docker briefly appears unlocked while it tries a wrong key. */
 async function waitUntilUnlocked(engine: Engine, signal: AbortSignal): Promise<void> {
-  for (let seen = 0; seen < 2 && !signal.aborted;) {
+  for (let unlockedReadings = 0; unlockedReadings < 2 && !signal.aborted;) {
     await pause(POLL_INTERVAL_MS, signal)
-    seen = (await readLockState(engine, signal)) === 'locked' ? 0 : seen + 1
+    unlockedReadings = (await readLockState(engine, signal)) === 'locked' ? 0 : unlockedReadings + 1
   }
 }
 
@@ -216,18 +216,18 @@ async function* waitForLeader(
         log: [leaderDetail],
         steps: steps('done', ''),
       }
-      const lacks = await lacksOverlays(engine, signal)
-      const detail = lacks
+      const areOverlaysBroken = await lacksOverlays(engine, signal)
+      const detail = areOverlaysBroken
         ? `${leaderDetail}, but this node cannot create overlay networks. ${overlaysHint}`
         : leaderDetail
       yield {
         state: 'converged',
         progress: null,
         detail,
-        log: lacks ? [detail] : [],
+        log: areOverlaysBroken ? [detail] : [],
         steps: [
           ...steps('done', ''),
-          ...(lacks
+          ...(areOverlaysBroken
             ? [{ title: 'Check overlay networking', state: 'skipped', detail: overlaysHint } as const]
             : []),
         ],

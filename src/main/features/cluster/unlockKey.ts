@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { UnlockKeys } from './backups/unlockKeyStore.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })

@@ -1,12 +1,12 @@
 /** Throws `engine.conflict` if the node is not locked, `swarm.none`, or `input.invalid` without a key. */
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { notLockedError, type UnlockAction } from './unlockAction.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export async function unlockPreview(
   engine: Engine,

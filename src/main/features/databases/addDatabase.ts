@@ -22,7 +22,7 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { readFailedTaskLog } from '../apps/index.ts'
 import { resolveImage } from '../../core/images/resolveImage.ts'
@@ -56,7 +56,7 @@ const PASSWORD_BYTES = 24
 const GENERATED_PASSWORD_PATTERN = /\b[\da-f]{48}\b/g
 const LOW_DISK_BYTES = 2 * 2 ** 30
 
-const invalid = (field: string, message: string, hint: string): AppError =>
+const invalidInputError = (field: string, message: string, hint: string): AppError =>
   new AppError('input.invalid', message, { field, hint })
 
 /** Throws `input.invalid` if no matching node is ready and active. */
@@ -65,7 +65,7 @@ function chooseNode(requested: string | undefined, { nodes }: ClusterState, tool
     ({ id, hostname }) => requested === undefined || id === requested || hostname === requested,
   )
   if (found !== undefined) return found
-  throw invalid(
+  throw invalidInputError(
     'node',
     requested === undefined
       ? 'No node is ready and active.'
@@ -85,19 +85,23 @@ async function findRetainedDatabase(
 ): Promise<RetainedDatabase | null> {
   const hint = 'Choose another name.'
   if ((await ignoreNotFound(readService(engine, name, signal))) !== undefined)
-    throw invalid('name', `There is already a service named ${name}.`, hint)
+    throw invalidInputError('name', `There is already a service named ${name}.`, hint)
   const secret = await ignoreNotFound(readObject(engine, 'secret', passwordSecretName(name), signal))
   if (secret === undefined) return null
   const retained = readRetainedDatabase(secret.Spec.Labels ?? {})
   if (retained?.engine !== action.engine)
-    throw invalid('name', `There is already a secret named ${passwordSecretName(name)}.`, hint)
+    throw invalidInputError('name', `There is already a secret named ${passwordSecretName(name)}.`, hint)
   const { image, node, volume } = retained.data
   const message = `${volume} on ${node} has the data of an earlier ${name}, for ${formatMajorVersion(retained.engine, image)}.`
   if (
     action.image !== undefined &&
     majorOf(retained.engine, action.image) !== majorOf(retained.engine, image)
   )
-    throw invalid('image', message, 'Use that version and upgrade afterward, or choose another name.')
+    throw invalidInputError(
+      'image',
+      message,
+      'Use that version and upgrade afterward, or choose another name.',
+    )
   return retained
 }
 
@@ -118,7 +122,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
   assertVariablesUnused(app.Spec, record)
   const network = await ignoreNotFound(networkIdOf(manager, name, signal))
   if (network !== undefined && state.networks.get(network)?.labels[networkLabel] === undefined)
-    throw invalid('name', `There is already a network named ${name}.`, 'Choose another name.')
+    throw invalidInputError('name', `There is already a network named ${name}.`, 'Choose another name.')
   const node = chooseNode(
     action.node ?? (retained === null ? undefined : findDataNode(retained.data, state).id),
     state,
@@ -137,7 +141,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
       volume = `${volume}-${app.Version.Index}`
     }
   else if (node.hostname !== retained.data.node)
-    throw invalid(
+    throw invalidInputError(
       'node',
       `The data of an earlier ${name} is on ${retained.data.node}.`,
       'Choose that node, or another name.',
@@ -194,7 +198,7 @@ export const add = defineAction<'database.add'>({
       commands,
     } = await planAdd(action, context)
     const { title } = engines[action.engine]
-    const free = getFreeDiskBytes(context.tools).get(node.id) ?? Infinity
+    const freeBytes = getFreeDiskBytes(context.tools).get(node.id) ?? Infinity
     return {
       title: `Add ${title} to ${action.app}?`,
       intro: '',
@@ -211,8 +215,8 @@ export const add = defineAction<'database.add'>({
               `It reuses the volume ${volume} and its password. For an empty database, choose another name.`,
             ),
         ...(await nodeWarnings(action.engine, image, node, context)),
-        ...(free < LOW_DISK_BYTES
-          ? [consequence('warn', `${node.hostname} has only ${formatPreciseBytes(free)} free.`)]
+        ...(freeBytes < LOW_DISK_BYTES
+          ? [consequence('warn', `${node.hostname} has only ${formatPreciseBytes(freeBytes)} free.`)]
           : []),
         ...(connectionError === null
           ? []
@@ -254,7 +258,7 @@ export const add = defineAction<'database.add'>({
     const credentials = await tools.logins(image)
     const resolved = await resolveImage(context.engine, image, credentials ?? undefined, requestSignal)
     if (resolved.missing !== undefined)
-      throw invalid(
+      throw invalidInputError(
         'image',
         `${resolved.missing}.`,
         'Correct the image, or add registry credentials in Settings ▸ Registries.',

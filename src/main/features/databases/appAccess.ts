@@ -10,7 +10,7 @@ import {
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import {
   attachNetwork,
@@ -68,20 +68,21 @@ export function withoutAccess(
   record: DatabaseRecord,
   network: string | undefined,
 ): RawSpec {
-  const own = pointsTo(spec, name, record) ? variableNames(record) : []
+  const databaseVariables = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
   const others = secrets.filter((each) => each.name !== passwordSecretName(name))
   let next = network === undefined ? spec : detachNetwork(spec, network)
-  if (own.length > 0) next = withEnv(next, Object.fromEntries(env.filter(([key]) => !own.includes(key))))
+  if (databaseVariables.length > 0)
+    next = withEnv(next, Object.fromEntries(env.filter(([key]) => !databaseVariables.includes(key))))
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
 /** Throws `input.invalid` if attaching the database would overwrite existing variables. */
 export function assertVariablesUnused(spec: RawSpec, record: DatabaseRecord): void {
-  const taken = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
-  if (taken.length > 0)
-    throw new AppError('input.invalid', `${spec.Name} already has ${formatList(taken)}.`, {
+  const conflictingNames = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
+  if (conflictingNames.length > 0)
+    throw new AppError('input.invalid', `${spec.Name} already has ${formatList(conflictingNames)}.`, {
       field: 'prefix',
       hint: 'Choose another prefix, or remove these variables from the app first.',
     })
@@ -105,12 +106,15 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const secret = isFile ? await readObject(engine, 'secret', passwordSecretName(name), signal) : null
     const variables = connectionVariables(name, record, isFile ? '' : await password(engine, signal))
     const apply = ({ Spec }: RawService): RawSpec => {
-      const bare = [former ?? record, record].reduce(
+      const detachedSpec = [former ?? record, record].reduce(
         (spec, each) => withoutAccess(spec, name, each, undefined),
         Spec,
       )
-      assertVariablesUnused(bare, record)
-      const next = withEnv(attachNetwork(bare, network), { ...variablesOf(bare), ...variables })
+      assertVariablesUnused(detachedSpec, record)
+      const next = withEnv(attachNetwork(detachedSpec, network), {
+        ...variablesOf(detachedSpec),
+        ...variables,
+      })
       return secret === null
         ? next
         : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: passwordSecretName(name) }])

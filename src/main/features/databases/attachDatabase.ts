@@ -4,7 +4,7 @@ import { passwordFile, type DatabaseRecord } from '../../../shared/databases/dat
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { changeService } from '../services/index.ts'
@@ -32,15 +32,15 @@ export const readPassword =
 /** Errors: `engine.notFound`, `engine.conflict` if another app uses the database, `input.invalid`. */
 async function planAttach(action: ActionOf<'database.attach'>, context: ActionContext) {
   const found = await findDatabase(action.service, context)
-  const { name, service, record: before } = found
+  const { name, service, record: currentRecord } = found
   const app = await findApp(action.app, context)
-  const former = before.app === action.app ? before : undefined
+  const former = currentRecord.app === action.app ? currentRecord : undefined
   if (former === undefined && (await planAppDetach(found, context)) !== null)
-    throw new AppError('engine.conflict', `${name} is attached to ${before.app}.`, {
+    throw new AppError('engine.conflict', `${name} is attached to ${currentRecord.app}.`, {
       hint: 'Detach it from that app first.',
     })
-  const { prefix = before.prefix, passwordAs = before.passwordAs } = action
-  const record: DatabaseRecord = { ...before, app: action.app, prefix, passwordAs }
+  const { prefix = currentRecord.prefix, passwordAs = currentRecord.passwordAs } = action
+  const record: DatabaseRecord = { ...currentRecord, app: action.app, prefix, passwordAs }
   assertVariablesUnused(withoutAccess(app.Spec, name, former ?? record, undefined), record)
   const database = { id: service.id, name }
   if (passwordAs === 'variable')

@@ -49,8 +49,8 @@ export function databaseDraft(
   const server = serverConfigs[record.engine]
   const file = passwordFile(name)
   const layout = layoutOf(record.engine, image)
-  const pace = getHealthTiming([node])
-  const check = healthCheckOf(server.check(file), engines[record.engine].port, pace)
+  const healthTiming = getHealthTiming([node])
+  const check = healthCheckOf(server.check(file), engines[record.engine].port, healthTiming)
   return serviceDraft.parse({
     name,
     image,
@@ -126,7 +126,7 @@ export function withData(
     ...env,
   })
   const { Placement } = next.TaskTemplate
-  const met = (Placement?.Constraints ?? []).filter((each) => meetsConstraints(node, [each]))
-  const Constraints = [...new Set([...met, nodeConstraint(node, nodes)])]
+  const satisfiedConstraints = (Placement?.Constraints ?? []).filter((each) => meetsConstraints(node, [each]))
+  const Constraints = [...new Set([...satisfiedConstraints, nodeConstraint(node, nodes)])]
   return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement: { ...Placement, Constraints } } }
 }

@@ -5,7 +5,7 @@ import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { assertSafeRollback, limitUpdateStep } from '../services/databaseVersion.ts'
-import { withImage } from '../services/image.ts'
+import { withImage } from '../services/changeImage.ts'
 import { withData } from './databaseSpec.ts'
 
 const service = 'orders'

@@ -1,11 +1,11 @@
 // Checks whether a node can run MongoDB, for the add and upgrade previews.
 import { z } from 'zod'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { engineOn } from './findDatabase.ts'
@@ -41,9 +41,9 @@ export function mongoWarnings(
   const version = /^\d+\.\d+(?:\.\d+)?/.exec(kernel)?.[0] ?? '0'
   const isIncompatible = major >= 8 && byName(version, '6.19') >= 0
   // Linux 7.0.14 fixes the incompatibility, but some MongoDB releases still refuse to start on it.
-  const isCertain = byName(version, '7.0.14') < 0
+  const isKnownToFail = byName(version, '7.0.14') < 0
   const fallback = engines.mongodb.tags.find((tag) => tag.startsWith('7.')) ?? '7.0'
-  const processor = /^(?:arm|aarch)/.test(architecture)
+  const cpuNotice = /^(?:arm|aarch)/.test(architecture)
     ? consequence(
         'warn',
         'MongoDB needs an ARMv8.2 processor or newer.',
@@ -51,9 +51,9 @@ export function mongoWarnings(
       )
     : consequence('idle', 'MongoDB needs a processor with AVX.', 'Some virtual machines hide AVX by default.')
   const kernelWarning = consequence(
-    isCertain ? 'bad' : 'warn',
-    `MongoDB ${major} ${isCertain ? 'does' : 'may'} not start on ${hostname}, which runs Linux ${version}.`,
+    isKnownToFail ? 'bad' : 'warn',
+    `MongoDB ${major} ${isKnownToFail ? 'does' : 'may'} not start on ${hostname}, which runs Linux ${version}.`,
     `It does not run on Linux 6.19 to 7.0.13, and some releases reject all later kernels. Use mongo:${fallback} instead.`,
   )
-  return [...(isIncompatible ? [kernelWarning] : []), ...(major < 5 ? [] : [processor])]
+  return [...(isIncompatible ? [kernelWarning] : []), ...(major < 5 ? [] : [cpuNotice])]
 }

@@ -2,7 +2,7 @@
 import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { labelsOf } from '../apps/index.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'

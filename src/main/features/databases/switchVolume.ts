@@ -4,7 +4,7 @@ import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts
 import type { StoredData } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { RawService } from '../../core/state/read/rawService.ts'
 import { changeService, prepareImage, staleValueError } from '../services/index.ts'
 import { volumeOf, withData } from './databaseSpec.ts'

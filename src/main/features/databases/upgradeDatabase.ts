@@ -8,14 +8,14 @@ import { AppError } from '../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { getFreeDiskBytes, type NewServer } from '../backups/index.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareImage, staleValueError } from '../services/index.ts'
 import { createVolume, restartServicesStep, stopServiceStep } from '../storage/index.ts'
-import { clientsOf, clientsToStop, readClients, withClientsStopped } from './clients.ts'
+import { clientsOf, clientsToStop, readClients, withClientsStopped } from './databaseClients.ts'
 import { copyDatabase } from './copyDatabase.ts'
 import { layoutOf, volumeOf, withData } from './databaseSpec.ts'
 import { acceptWithSteps, updateAndWait } from './databaseSteps.ts'
@@ -47,11 +47,11 @@ async function planUpgrade(
       ? `${name} already runs ${withoutDigest(image)}.`
       : findUpgradeProblem(record.engine, service.image, image)
   if (problem !== null) throw new AppError('input.invalid', problem, { field: 'image' })
-  const old = getCurrentData(found)
-  if (old === null) throw unknownLocationError(name)
+  const oldData = getCurrentData(found)
+  if (oldData === null) throw unknownLocationError(name)
   const database = { id: service.id, name }
   const clients = isRun ? await readClients(engine, service, state, signal) : clientsOf(service, state)
-  const stops = clientsToStop(found, clients)
+  const servicesToStop = clientsToStop(found, clients)
   const running = await findRunningContainer(engine, database, tools, signal)
   const volume = await findFreeVolumeName(
     running.engine,
@@ -65,10 +65,10 @@ async function planUpgrade(
   return {
     ...found,
     database,
-    old,
-    node: findDataNode(old, state),
+    old: oldData,
+    node: findDataNode(oldData, state),
     volume,
-    stops,
+    stops: servicesToStop,
     was: oldVersion,
     will: newVersion,
   }
@@ -89,25 +89,25 @@ export const upgrade = defineAction<'database.raise'>({
     const {
       name,
       record,
-      old,
+      old: oldData,
       node,
       volume,
-      stops,
+      stops: servicesToStop,
       was: oldVersion,
       will: newVersion,
     } = await planUpgrade(action, context)
-    const free = getFreeDiskBytes(context.tools).get(node.id)
-    const clients = formatList(stops.map((each) => each.name))
+    const freeBytes = getFreeDiskBytes(context.tools).get(node.id)
+    const clients = formatList(servicesToStop.map((each) => each.name))
     return {
       title: `Upgrade ${name} to ${newVersion}?`,
       intro: '',
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
-        stops.length === 0
+        servicesToStop.length === 0
           ? consequence('ok', 'No running service can write to it.')
           : consequence(
               'bad',
-              `${clients} ${stops.length === 1 ? 'is' : 'are'} stopped until the new version is running.`,
+              `${clients} ${servicesToStop.length === 1 ? 'is' : 'are'} stopped until the new version is running.`,
               'The downtime lasts as long as the dump and the load. No writes are lost.',
             ),
         consequence(
@@ -119,17 +119,17 @@ export const upgrade = defineAction<'database.raise'>({
         ),
         consequence(
           'idle',
-          `It needs about as much space as ${old.volume}.`,
-          free === undefined ? '' : `${node.hostname} has ${formatPreciseBytes(free)} free.`,
+          `It needs about as much space as ${oldData.volume}.`,
+          freeBytes === undefined ? '' : `${node.hostname} has ${formatPreciseBytes(freeBytes)} free.`,
         ),
         consequence(
           'ok',
-          `${old.volume} is not changed.`,
+          `${oldData.volume} is not changed.`,
           `If the load or the login check fails, ${name} stays on ${oldVersion}.`,
         ),
       ],
       confirm: `Upgrade to ${newVersion}`,
-      destructive: stops.length > 0,
+      destructive: servicesToStop.length > 0,
       typedName: null,
       note: 'Can be undone with Switch.',
     }
@@ -137,18 +137,29 @@ export const upgrade = defineAction<'database.raise'>({
   run: async (action, context) => {
     const { tools } = context
     const plan = await planUpgrade(action, context, true)
-    const { name, database, spec, record, old, node, volume, stops, was: oldVersion, will: newVersion } = plan
+    const {
+      name,
+      database,
+      spec,
+      record,
+      old: oldData,
+      node,
+      volume,
+      stops: servicesToStop,
+      was: oldVersion,
+      will: newVersion,
+    } = plan
     const withRegistryAuth = (await tools.logins(action.image)) !== null
-    const chosen = await prepareImage(
+    const preparedImage = await prepareImage(
       context.engine,
       { image: action.image, withRegistryAuth },
       tools.logins,
       context.signal,
     )
     const toUpgradedSpec = (current: RawSpec): RawSpec => {
-      const others = [{ ...old, until: new Date().toISOString() }, ...record.others]
+      const others = [{ ...oldData, until: new Date().toISOString() }, ...record.others]
       const data = { record: { ...record, others }, image: action.image, volume, node }
-      return chosen.applyTo(withData(current, data, [...plan.state.nodes.values()]))
+      return preparedImage.applyTo(withData(current, data, [...plan.state.nodes.values()]))
     }
     const image = imageOf(toUpgradedSpec(spec))
     const isUpgraded = (current: RawSpec): boolean => volumeOf(current, record.engine) === volume
@@ -201,13 +212,14 @@ export const upgrade = defineAction<'database.raise'>({
         const apply = ({ Spec: current }: RawService): RawSpec => {
           if (isUpgraded(current)) return current
           const mounted = volumeOf(current, record.engine)
-          if (mounted !== old.volume) throw staleValueError(`The volume of ${name}`, old.volume, mounted)
+          if (mounted !== oldData.volume)
+            throw staleValueError(`The volume of ${name}`, oldData.volume, mounted)
           stage = 'switch'
           return toUpgradedSpec(current)
         }
         const outcome = yield* updateAndWait(
           database,
-          { apply, registryAuth: chosen.registryAuth },
+          { apply, registryAuth: preparedImage.registryAuth },
           stepTools,
           signal,
         )
@@ -235,7 +247,7 @@ export const upgrade = defineAction<'database.raise'>({
       async *run(stepTools, signal) {
         if (stage === 'end' || stage === 'nothing') return { state: 'skipped', detail: 'Not needed' }
         if (stage === 'switch') {
-          const registryAuth = (await tools.logins(old.image)) ?? undefined
+          const registryAuth = (await tools.logins(oldData.image)) ?? undefined
           const rollback = yield* updateAndWait(
             database,
             { apply: () => spec, registryAuth },
@@ -251,19 +263,19 @@ export const upgrade = defineAction<'database.raise'>({
     }
     return acceptWithSteps(database, {
       action: { ...action, service: name },
-      undo: { kind: 'database.switch', service: name, volume: old.volume },
+      undo: { kind: 'database.switch', service: name, volume: oldData.volume },
       steps: [
         pullStep,
-        ...stops.map((each) => stopServiceStep(each, tools.replicaJournal)),
+        ...servicesToStop.map((each) => stopServiceStep(each, tools.replicaJournal)),
         copyStep,
         switchStep,
         rollbackStep,
-        ...(stops.length === 0 ? [] : [restartServicesStep(stops, tools.replicaJournal)]),
+        ...(servicesToStop.length === 0 ? [] : [restartServicesStep(servicesToStop, tools.replicaJournal)]),
       ],
       leftovers: () =>
         stage === 'switch'
           ? [
-              `${name} may run ${newVersion} on the unverified volume ${volume}, while its data is unchanged in ${old.volume}; to check it, run: docker service ps ${name}`,
+              `${name} may run ${newVersion} on the unverified volume ${volume}, while its data is unchanged in ${oldData.volume}; to check it, run: docker service ps ${name}`,
             ]
           : [],
       closing: {
@@ -272,7 +284,7 @@ export const upgrade = defineAction<'database.raise'>({
           stage === 'end'
             ? `${name} runs ${newVersion}`
             : stage === 'switch'
-              ? `The data of ${name} is unchanged in ${old.volume}; switch to it on the ${record.app} page`
+              ? `The data of ${name} is unchanged in ${oldData.volume}; switch to it on the ${record.app} page`
               : `${name} still runs ${oldVersion}, with all its data`,
       },
     })

@@ -11,7 +11,7 @@ import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sessionRegistry.ts'
-import { findCurrentTask } from '../../core/state/currentTask.ts'
+import { findCurrentTask } from '../../core/state/findCurrentTask.ts'
 import { readContainerAddress, readExposedPorts } from './containerAddress.ts'
 
 export interface PortForwardsDeps extends SessionRegistryDeps {

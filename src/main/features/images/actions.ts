@@ -1,10 +1,10 @@
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { buildImage } from './buildImage.ts'
 import { buildPreview } from './buildPreview.ts'
 import { freeSpace, previewFreeSpace } from './freeSpace.ts'
 import { previewPull, pullOnNodes } from './pullOnNodes.ts'
 import { previewRemoval, removeImages } from './removeImages.ts'
-import type { ImageTools } from './tools.ts'
+import type { ImageTools } from './imageTools.ts'
 
 const build = defineAction<'image.build', ImageTools>({
   preview: (action, { engine, tools, signal }) =>

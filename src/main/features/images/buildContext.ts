@@ -77,29 +77,29 @@ export async function contextFromFolder(
     const found = await readdir(join(folder, directory), { withFileTypes: true })
     for (const each of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = directory === '' ? each.name : `${directory}/${each.name}`
-      const full = join(folder, path)
+      const fullPath = join(folder, path)
       const isSkipped = isExcluded(path)
       // Enter an ignored folder if a `!` rule could match something inside it.
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
       // Ignored paths often belong to a container's user and cannot be read.
       const isUnreadable =
-        shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(full, each))
+        shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(fullPath, each))
       if (isSkipped || isUnreadable) ignored++
       if (!shouldVisit || isUnreadable) continue
-      const stat = await lstat(full)
-      const isExecutable = each.isDirectory() || index.executables?.has(full) === true
+      const stat = await lstat(fullPath)
+      const isExecutable = each.isDirectory() || index.executables?.has(fullPath) === true
       // Use fixed file modes for a Git checkout, so that the image does not depend on the OS or umask.
       const mode = index.executables === null ? archiveMode(stat.mode) : isExecutable ? 0o755 : 0o644
       const target = each.isSymbolicLink()
-        ? toPosixPath(await readlink(full), process.platform)
-        : index.textLinks.get(full)
+        ? toPosixPath(await readlink(fullPath), process.platform)
+        : index.textLinks.get(fullPath)
       if (each.isDirectory()) {
         if (!isExcluded(path)) entries.push({ path, mode, content: { kind: 'folder' } })
         await walk(path)
       } else if (target !== undefined) entries.push({ path, mode: 0o777, content: { kind: 'link', target } })
       else if (each.isFile()) {
         bytes += stat.size
-        const content = { kind: 'file', size: stat.size, read: () => createReadStream(full) } as const
+        const content = { kind: 'file', size: stat.size, read: () => createReadStream(fullPath) } as const
         entries.push({ path, mode, content })
       }
       if (entries.length > MAX_FILES) throw tooLargeError(`more than ${MAX_FILES} files`)

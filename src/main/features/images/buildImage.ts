@@ -15,7 +15,7 @@ import { runBuild, pushImage, type BuildOptions } from './buildStream.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { readDockerfile, findBaseImages } from './dockerfile.ts'
 import { streamOutput } from '../../core/actions/streamOutput.ts'
-import type { ImageTools } from './tools.ts'
+import type { ImageTools } from './imageTools.ts'
 
 export type BuildAction = ActionOf<'image.build'>
 
@@ -113,13 +113,14 @@ async function collectCredentials(
   images: readonly string[],
   logins: ActionTools['logins'],
 ): Promise<BuildOptions['logins']> {
-  const known = new Map<string, z.infer<typeof login>>()
+  const credentialsByRegistry = new Map<string, z.infer<typeof login>>()
   for (const image of images) {
     const found = await logins(image)
     const parsed = login.safeParse(tryParseJson(Buffer.from(found ?? '', 'base64url').toString()))
-    if (parsed.success && parsed.data.password !== '') known.set(parseImage(image).registry, parsed.data)
+    if (parsed.success && parsed.data.password !== '')
+      credentialsByRegistry.set(parseImage(image).registry, parsed.data)
   }
-  return known
+  return credentialsByRegistry
 }
 
 /** Pulls base images if needed, then builds. Throws like `runBuild`. @param text the Dockerfile's content */
@@ -162,7 +163,7 @@ async function pullBases(
   const response = await engineRequest(engine, { method: 'GET', path: '/info', about: 'the engine' }, signal)
   const { data: info } = infoRecord.safeParse(response)
   const configs = info?.RegistryConfig.IndexConfigs ?? {}
-  const isOld = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
+  const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
     // Like newer Docker versions, use the local image if there is one.
@@ -172,7 +173,10 @@ async function pullBases(
         () => false,
         () => true,
       )
-    if (configs[registry]?.Secure === false || (isOld && registry !== 'docker.io' && (await isMissing())))
+    if (
+      configs[registry]?.Secure === false ||
+      (isBeforeDocker23 && registry !== 'docker.io' && (await isMissing()))
+    )
       await pullImage(engine, image, logins, signal)
   }
 }

@@ -7,7 +7,7 @@ import { applyIgnoreFile } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { getNodeName } from './buildImage.ts'
 import { readDockerfile } from './dockerfile.ts'
-import type { ImageTools } from './tools.ts'
+import type { ImageTools } from './imageTools.ts'
 
 export async function buildPreview(
   _engine: Engine,

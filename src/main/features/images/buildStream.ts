@@ -180,13 +180,13 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
       hint: 'Free space on the Images page, or build on another node.',
     })
   if (step === null) return new AppError('build.failed', `The build failed: ${text}.`)
-  const [, number = '', what = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
-  const at = number === '' ? what : `Step ${number} (${what.slice(0, 120)})`
+  const [, number = '', instruction = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
+  const stepLabel = number === '' ? instruction : `Step ${number} (${instruction.slice(0, 120)})`
   const why = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
   const status = step.first === null ? undefined : /exit code: \d+/.exec(text)?.[0].replace(':', '')
   const failure = status === undefined ? 'failed' : `failed with ${status}`
-  return new AppError('build.failed', `${at} ${failure}: ${why}.`, {
-    details: { step: number, instruction: what, output: step.output },
+  return new AppError('build.failed', `${stepLabel} ${failure}: ${why}.`, {
+    details: { step: number, instruction, output: step.output },
     ...(step.output.length === 0
       ? /pull access denied|unauthorized|authorization failed|insufficient_scope/i.test(text)
         ? { hint: 'Add credentials for the base image’s registry in Settings ▸ Registries.' }
@@ -236,14 +236,14 @@ function pushError(reason: string, registry: string, hasLogin: boolean): AppErro
   return new AppError('engine.failed', `The push to ${registry} failed: ${text}.`)
 }
 
-interface Dial {
+interface DialOptions {
   readonly path: string
   readonly options: Readonly<Record<string, string | boolean>>
   readonly file?: Readable
   readonly authconfig?: { readonly base64: string }
 }
 
-function openStream(engine: Engine, dial: Dial, signal: AbortSignal): Promise<IncomingMessage> {
+function openStream(engine: Engine, dial: DialOptions, signal: AbortSignal): Promise<IncomingMessage> {
   signal.throwIfAborted()
   return new Promise((resolve, reject) => {
     engine.docker.modem.dial(

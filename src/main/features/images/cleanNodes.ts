@@ -1,7 +1,7 @@
 // Applies cleanup plans. Each node is read again first, and objects are removed one by one, because
 // `docker system prune` could remove the only reference to an image that a service needs.
 import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { SpaceItem, SpacePlan } from '../../../shared/storage/freeSpace.ts'
+import type { SpaceItem, SpacePlan } from '../../../shared/storage/prunePlan.ts'
 import type { ImageInventory } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
@@ -16,7 +16,7 @@ import { readImages, type ReadImagesDeps } from './readImages.ts'
 
 export type CleanupDeps = ReadImagesDeps & { readonly tools: ActionTools }
 /** Returns one plan for each node that was read. */
-type CleanupPlanner = (reading: ImageInventory) => readonly SpacePlan[]
+type CleanupPlanner = (inventory: ImageInventory) => readonly SpacePlan[]
 
 /** A failure on one node is reported and does not stop the others. */
 export function cleanNodes(
@@ -24,28 +24,33 @@ export function cleanNodes(
   nodes: readonly SwarmNode[],
   planOf: CleanupPlanner,
 ): FollowPlan {
-  let freed = 0
+  let freedBytes = 0
   const steps = nodes.map((node) => ({
     title: `Free space on ${node.hostname}`,
     run: async (signal: AbortSignal) => {
       const done = await withErrorPrefix(node.hostname, cleanNode(deps, node, planOf, signal))
-      freed += done.bytes
+      freedBytes += done.bytes
       return { state: 'done', detail: done.detail, log: done.log } as const
     },
   }))
   const summarize = (done: number, all: number): string =>
-    `Freed ${formatPreciseBytes(freed)} on ${done === all ? pluralize(all, 'node') : `${done} of ${pluralize(all, 'node')}`}`
+    `Freed ${formatPreciseBytes(freedBytes)} on ${done === all ? pluralize(all, 'node') : `${done} of ${pluralize(all, 'node')}`}`
   return { kind: 'steps', run: (tools, stop) => runBatch(steps, summarize, tools, stop) }
 }
 
 export async function readAllImages(
   deps: ReadImagesDeps,
   nodes: readonly SwarmNode[],
-  sized: boolean,
+  measureVolumes: boolean,
   signal: AbortSignal,
 ): Promise<ImageInventory> {
   let last: ImageInventory | null = null
-  for await (const each of readImages(deps, { sized, only: nodes.map(({ id }) => id) }, signal)) last = each
+  for await (const each of readImages(
+    deps,
+    { sized: measureVolumes, only: nodes.map(({ id }) => id) },
+    signal,
+  ))
+    last = each
   signal.throwIfAborted()
   if (last === null) throw new AppError('internal', 'The images were not read.')
   return last
@@ -57,14 +62,14 @@ async function cleanNode(
   planOf: CleanupPlanner,
   signal: AbortSignal,
 ): Promise<{ readonly bytes: number; readonly detail: string; readonly log: readonly string[] }> {
-  const reading = await readAllImages(deps, [node], false, signal)
-  const [failed] = reading.nodes.flatMap(({ error }) => error ?? [])
+  const inventory = await readAllImages(deps, [node], false, signal)
+  const [failed] = inventory.nodes.flatMap(({ error }) => error ?? [])
   if (failed !== undefined) throw AppError.fromData(failed)
-  const [plan] = planOf(reading)
+  const [plan] = planOf(inventory)
   const host = await deps.tools.nodeHost(node.id, signal)
   const engine = await host.engine(signal)
   const removed: SpaceItem[] = []
-  const kept: string[] = []
+  const keptNames: string[] = []
   // Remove containers first, because they keep images, networks and volumes in use.
   for (const kind of ['container', 'image', 'network', 'volume', 'buildCache'] as const) {
     for (const item of plan?.goes.filter((each) => each.kind === kind) ?? []) {
@@ -75,12 +80,12 @@ async function cleanNode(
         // The object has come into use since it was planned, so keep it.
         if (!(error instanceof AppError) || !['engine.conflict', 'volume.inUse'].includes(error.code))
           throw error
-        kept.push(item.name)
+        keptNames.push(item.name)
       }
     }
   }
   const bytes = removed.reduce((sum, each) => sum + each.bytes, 0)
-  const keptNote = kept.length === 0 ? '' : `; kept ${formatList(kept)} (in use again)`
+  const keptNote = keptNames.length === 0 ? '' : `; kept ${formatList(keptNames)} (in use again)`
   return {
     bytes,
     log: removed.map((each) => `${node.hostname}: removed ${each.name} (${formatPreciseBytes(each.bytes)})`),
@@ -137,15 +142,15 @@ const spaceReclaimed = (response: unknown): number => {
 
 /** For example, `9 images, 19 stopped containers and build cache`. */
 export function summarizeItems(items: readonly SpaceItem[]): string {
-  const of = (kind: SpaceItem['kind'], noun: string): string[] => {
+  const formatCount = (kind: SpaceItem['kind'], noun: string): string[] => {
     const count = items.filter((each) => each.kind === kind).length
     return count === 0 ? [] : [pluralize(count, noun)]
   }
   return formatList([
-    ...of('image', 'image'),
-    ...of('container', 'stopped container'),
-    ...of('network', 'network'),
-    ...of('volume', 'volume'),
+    ...formatCount('image', 'image'),
+    ...formatCount('container', 'stopped container'),
+    ...formatCount('network', 'network'),
+    ...formatCount('volume', 'volume'),
     ...(items.some(({ kind }) => kind === 'buildCache') ? ['build cache'] : []),
   ])
 }

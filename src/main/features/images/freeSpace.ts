@@ -2,11 +2,11 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { volumesConfirmation } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { planNodes, spaceCommands } from '../../../shared/storage/freeSpace.ts'
+import { planNodes, spaceCommands } from '../../../shared/storage/prunePlan.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { resolveNodes } from '../storage/index.ts'
 import { cleanNodes, readAllImages, summarizeItems, type CleanupDeps } from './cleanNodes.ts'
 
@@ -19,15 +19,15 @@ export async function previewFreeSpace(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const nodes = resolveNodes(deps.state, action.nodes)
-  const reading = await readAllImages(deps, nodes, action.volumes, signal)
-  const plans = planNodes(reading, action, Date.now())
+  const inventory = await readAllImages(deps, nodes, action.volumes, signal)
+  const plans = planNodes(inventory, action, Date.now())
   const bytes = plans.reduce((sum, plan) => sum + plan.bytes, 0)
-  const where = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
-  const missing = reading.nodes.filter(({ state }) => state === 'failed')
+  const targetLabel = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
+  const failedNodes = inventory.nodes.filter(({ state }) => state === 'failed')
   const volumes = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'volume'))
   return {
-    subject: where,
-    title: `Free ${formatPreciseBytes(bytes)} on ${where}?`,
+    subject: targetLabel,
+    title: `Free ${formatPreciseBytes(bytes)} on ${targetLabel}?`,
     intro: 'No running task needs any of this. Removed images are pulled again when needed.',
     consequences: [
       ...plans.map(({ hostname, goes, bytes: nodeBytes }) =>
@@ -39,7 +39,7 @@ export async function previewFreeSpace(
           summarizeItems(goes),
         ),
       ),
-      ...missing.map(({ hostname, error }) =>
+      ...failedNodes.map(({ hostname, error }) =>
         consequence('warn', `${hostname} is skipped.`, error?.message ?? ''),
       ),
       ...(volumes.length === 0
@@ -70,7 +70,7 @@ export async function freeSpace(deps: CleanupDeps, action: PruneAction): Promise
   const name = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
   return {
     target: { kind: 'image', id: null, name },
-    follow: cleanNodes(deps, nodes, (reading) => planNodes(reading, action, Date.now())),
+    follow: cleanNodes(deps, nodes, (inventory) => planNodes(inventory, action, Date.now())),
     warnings: [],
     undo: null,
     action: { ...action, nodes: nodes.map(({ hostname }) => hostname) },

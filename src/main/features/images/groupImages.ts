@@ -6,7 +6,7 @@ import { ImageIndex } from './imageIndex.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
 import type { EngineContainer } from '../storage/index.ts'
-import type { EngineImage, NodeContents } from './nodeContents.ts'
+import type { EngineImage, NodeContents } from './nodeDiskContents.ts'
 
 /** The images of a service's current spec and of its rollback spec. */
 export interface ServiceVersions {
@@ -36,40 +36,41 @@ export function groupImages(
   found: readonly NodeResult[],
   context: ImageUsageContext,
 ): { readonly images: Image[]; readonly spaces: NodeSpace[] } {
-  const needed = new ImageIndex<ImageNeed>()
-  const usesBy = Map.groupBy(context.uses, ({ service }) => service)
+  const needsByImage = new ImageIndex<ImageNeed>()
+  const usesByService = Map.groupBy(context.uses, ({ service }) => service)
   for (const { name, current, previous, earlier = [] } of context.services) {
-    needed.add(current, { kind: 'present', name })
-    for (const image of earlier) if (!isSame(image, current)) needed.add(image, { kind: 'previous', name })
-    const before =
+    needsByImage.add(current, { kind: 'present', name })
+    for (const image of earlier)
+      if (!isSame(image, current)) needsByImage.add(image, { kind: 'previous', name })
+    const previousImage =
       previous === null || isSame(previous, current)
-        ? findPreviousImage(current, usesBy.get(name) ?? [])
+        ? findPreviousImage(current, usesByService.get(name) ?? [])
         : previous
-    if (before !== null) needed.add(before, { kind: 'previous', name })
+    if (previousImage !== null) needsByImage.add(previousImage, { kind: 'previous', name })
   }
-  const used = new ImageIndex<string>()
-  for (const { image, seenAt } of context.uses) used.add(image, seenAt)
+  const lastUseByImage = new ImageIndex<string>()
+  for (const { image, seenAt } of context.uses) lastUseByImage.add(image, seenAt)
   const limit = Math.max(MIN_LISTED_SERVICES_PER_NODE, Math.floor(MAX_LISTED_SERVICES / found.length))
   const cache = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
   /** Cached, because an image's use by services is the same on every node. */
   const getSwarmUsage = (image: EngineImage) => {
     const key = [image.id, ...image.tags, ...image.digests].join(' ')
     const usage = cache.get(key) ?? {
-      needs: needed
+      needs: needsByImage
         .find(image)
         .sort((a, b) => Number(a.kind === 'previous') - Number(b.kind === 'previous'))
         .slice(0, limit),
-      seenAt: latest(used.find(image)),
+      seenAt: latest(lastUseByImage.find(image)),
     }
     cache.set(key, usage)
     return usage
   }
 
   const all = found.flatMap(({ node, answer }) => {
-    const starting = new ImageIndex<ImageNeed>()
+    const startingTasksByImage = new ImageIndex<ImageNeed>()
     for (const task of answer.tasks) {
       if (hasEnded(task.phase) || task.phase === 'running') continue
-      starting.add(task.image, { kind: 'starting', name: task.name.replace(/\.[^.]*$/, '') })
+      startingTasksByImage.add(task.image, { kind: 'starting', name: task.name.replace(/\.[^.]*$/, '') })
     }
     // Match by name too, because the containerd store can report different IDs for an image and its containers.
     const containersByImage = new ImageIndex<EngineContainer>()
@@ -85,7 +86,7 @@ export function groupImages(
         ...users
           .filter(({ ended }) => !ended)
           .map(({ service, name }) => ({ kind: 'running' as const, name: service ?? name })),
-        ...starting.find(image),
+        ...startingTasksByImage.find(image),
         ...serviceNeeds,
       ]
       const onNode: NodeImage = {

@@ -14,10 +14,10 @@ import { ExpiringStore } from './expiringStore.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { createNewerTagStore } from './newerTags.ts'
 import { looksLikeVersion, newestWithin } from '../../core/images/newestVersion.ts'
-import { bindTools } from '../../core/actions/define.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
 import { createRegistryReader } from './registryReader.ts'
 import { watchImageUses } from './watchImageUses.ts'
-import type { ImageTools } from './tools.ts'
+import type { ImageTools } from './imageTools.ts'
 import { imageActions } from './actions.ts'
 
 export {
@@ -35,7 +35,7 @@ export { buildDockerfile } from './buildImage.ts'
 export { pushImage } from './buildStream.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
 export { ExpiringStore } from './expiringStore.ts'
-export type { ImageTools } from './tools.ts'
+export type { ImageTools } from './imageTools.ts'
 
 const PREVIEW_TAGS_TTL_MS = 60_000
 
@@ -74,15 +74,15 @@ export function createImagesFeature(
         const login = decodeRegistryAuth(await logins(image))
         const withTag = (other: string): string => image.replace(/:[^:/]+$/, `:${other}`)
         const key = `${host}/${path}`
-        const recent = isPreview ? previewTags.get(key) : undefined
-        const tags = recent ?? (await reader.tags({ registry: host, path }, login, signal))
-        if (isPreview && recent === undefined) {
+        const cachedTags = isPreview ? previewTags.get(key) : undefined
+        const tags = cachedTags ?? (await reader.tags({ registry: host, path }, login, signal))
+        if (isPreview && cachedTags === undefined) {
           previewTags.set(key, tags)
           setTimeout(() => previewTags.delete(key), PREVIEW_TAGS_TTL_MS).unref()
         }
         const skipped = new Set(except.map(withoutDigest))
-        const left = tags.filter((each) => !skipped.has(withTag(each)))
-        return withTag(newestWithin(tag, left, step, path))
+        const candidateTags = tags.filter((each) => !skipped.has(withTag(each)))
+        return withTag(newestWithin(tag, candidateTags, step, path))
       },
     }),
     handlers: {

@@ -61,7 +61,7 @@ export async function* findNewerTags(
   signal: AbortSignal,
 ): AsyncGenerator<NewerTag[]> {
   const found = new Map<string, NewerTag>()
-  const waiting: Array<{ readonly image: string; readonly login: RegistryAuthConfig | null }> = []
+  const pendingLookups: Array<{ readonly image: string; readonly login: RegistryAuthConfig | null }> = []
   for (const image of new Set(images)) {
     const { tag, digest } = parseImage(image)
     if (tag === null || digest !== null) continue
@@ -72,14 +72,14 @@ export async function* findNewerTags(
       cached === null || now() - Date.parse(cached.lookedUpAt) >= (failed ? RETRY_AFTER_MS : DAY_MS)
     if (cached !== null) found.set(image, newerTag.parse(cached))
     if (isStale || (cached.error !== null && !cached.hadLogin && credentials !== null))
-      waiting.push({ image, login: credentials })
+      pendingLookups.push({ image, login: credentials })
   }
   yield [...found.values()]
 
   // Read each repository's tag list once, even if several of its versions are in use.
   const lists = new Map<string, Promise<string[]>>()
   const slots = new Semaphore(CONCURRENCY)
-  const lookUp = async ({ image, login: credentials }: (typeof waiting)[number]): Promise<void> => {
+  const lookUp = async ({ image, login: credentials }: (typeof pendingLookups)[number]): Promise<void> => {
     const { registry: host, path, tag } = parseImage(image)
     const repository = { registry: host, path }
     const release = await slots.acquire(signal)
@@ -101,13 +101,16 @@ export async function* findNewerTags(
         const key = `${host}/${path}`
         const list = lists.get(key) ?? registry.tags(repository, credentials, signal)
         lists.set(key, list)
-        const offers = newestVersions(tag ?? '', await list, path)
+        const candidates = newestVersions(tag ?? '', await list, path)
         // If a build date cannot be read, suggest the version anyway.
         const builtAt = (each: string) =>
           registry.builtAt(repository, each, credentials, signal).catch(() => null)
-        const before = store.get(image)
-        const offeredBefore = before?.isChecked === true ? before.tag : null
-        result = { ...result, ...(await pickOffer(tag ?? '', offers, offeredBefore, builtAt)) }
+        const previousResult = store.get(image)
+        const previousSuggestion = previousResult?.isChecked === true ? previousResult.tag : null
+        result = {
+          ...result,
+          ...(await pickSuggestedVersion(tag ?? '', candidates, previousSuggestion, builtAt)),
+        }
         signal.throwIfAborted()
       }
     } catch (error) {
@@ -119,7 +122,7 @@ export async function* findNewerTags(
     store.save(result)
     found.set(image, newerTag.parse(result))
   }
-  const all = waiting.map(lookUp)
+  const all = pendingLookups.map(lookUp)
   for (const each of all) {
     await each
     if (signal.aborted) return
@@ -132,25 +135,27 @@ export async function* findNewerTags(
  * some repositories have obsolete images with high version numbers.
  * @param previousSuggestion is not checked again, because reading a build date counts as a Docker Hub pull
  */
-async function pickOffer<Offer extends { readonly tag: string; readonly step: NewerTag['step'] }>(
+async function pickSuggestedVersion<
+  Candidate extends { readonly tag: string; readonly step: NewerTag['step'] },
+>(
   current: string,
-  offers: readonly Offer[],
-  offeredBefore: string | null,
+  candidates: readonly Candidate[],
+  previousSuggestion: string | null,
   builtAt: (tag: string) => Promise<number | null>,
-): Promise<Offer | undefined> {
+): Promise<Candidate | undefined> {
   let currentBuild: Promise<number | null> | undefined
-  for (const offer of offers.slice(0, MAX_MAJOR_CHECKS)) {
-    if (offer.step !== 'major' || offer.tag === offeredBefore) return offer
+  for (const candidate of candidates.slice(0, MAX_MAJOR_CHECKS)) {
+    if (candidate.step !== 'major' || candidate.tag === previousSuggestion) return candidate
     const [currentBuiltAt, offerBuiltAt] = await Promise.all([
       (currentBuild ??= builtAt(current)),
-      builtAt(offer.tag),
+      builtAt(candidate.tag),
     ])
     if (
       currentBuiltAt === null ||
       offerBuiltAt === null ||
       offerBuiltAt > currentBuiltAt - MAX_BUILD_AGE_GAP_MS
     )
-      return offer
+      return candidate
   }
   return undefined
 }

@@ -12,7 +12,7 @@ import { queryNodes, type NodeQueryResults } from '../nodes/index.ts'
 import { volumeMounts } from '../storage/index.ts'
 import { groupImages, type ImageUsageContext, type ServiceVersions } from './groupImages.ts'
 import { latestUses, type ImageUse } from '../../core/store/imageUses.ts'
-import { readNodeContents, type NodeContents } from './nodeContents.ts'
+import { readNodeContents, type NodeContents } from './nodeDiskContents.ts'
 
 export interface ReadImagesDeps {
   /** The Docker client of a manager node. */

@@ -5,13 +5,13 @@ import {
   spaceCommands,
   defaultPruneOptions,
   type SpacePlan,
-} from '../../../shared/storage/freeSpace.ts'
+} from '../../../shared/storage/prunePlan.ts'
 import type { Image, ImageInventory } from '../../../shared/model/image.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { cleanNodes, readAllImages, type CleanupDeps } from './cleanNodes.ts'
 
 type RemoveImagesAction = ActionOf<'image.remove'>
@@ -29,17 +29,19 @@ const rowsOf = ({ images }: ImageInventory, action: RemoveImagesAction): Image[]
   images.filter((image) => action.images.some(({ id }) => id === image.id))
 
 /** Limits each plan to the selected images and the stopped containers that use them. */
-function plansOf(reading: ImageInventory, action: RemoveImagesAction): SpacePlan[] {
-  const copies = rowsOf(reading, action).flatMap(({ on }) => on)
-  return planNodes(reading, removalOptions, Date.now()).map((plan) => {
-    const here = copies.filter(({ nodeId }) => nodeId === plan.nodeId)
-    const ids = new Set(here.map(({ id }) => id))
+function plansOf(inventory: ImageInventory, action: RemoveImagesAction): SpacePlan[] {
+  const copies = rowsOf(inventory, action).flatMap(({ on }) => on)
+  return planNodes(inventory, removalOptions, Date.now()).map((plan) => {
+    const nodeCopies = copies.filter(({ nodeId }) => nodeId === plan.nodeId)
+    const ids = new Set(nodeCopies.map(({ id }) => id))
     const stays = plan.stays.filter(({ kind, id }) => kind === 'image' && ids.has(id))
     const keptImages = new Set(stays.map(({ id }) => id))
-    const holders = new Set(
-      here.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers),
+    const stoppedContainerIds = new Set(
+      nodeCopies.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers),
     )
-    const goes = plan.goes.filter(({ kind, id }) => (kind === 'image' ? ids.has(id) : holders.has(id)))
+    const goes = plan.goes.filter(({ kind, id }) =>
+      kind === 'image' ? ids.has(id) : stoppedContainerIds.has(id),
+    )
     return { ...plan, goes, stays, bytes: goes.reduce((sum, { bytes }) => sum + bytes, 0) }
   })
 }
@@ -49,15 +51,15 @@ export async function previewRemoval(
   action: RemoveImagesAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const reading = await readAllImages(deps, [...deps.state.nodes.values()], false, signal)
-  const rows = rowsOf(reading, action)
-  const plans = plansOf(reading, action)
+  const inventory = await readAllImages(deps, [...deps.state.nodes.values()], false, signal)
+  const rows = rowsOf(inventory, action)
+  const plans = plansOf(inventory, action)
   const subject =
     action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
   const hostnames = (group: readonly SpacePlan[]): string => formatList(group.map(({ hostname }) => hostname))
   const affected = plans.filter(({ goes }) => goes.some(({ kind }) => kind === 'image'))
   const stopped = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'container'))
-  const lost = rows.filter(({ id, on }) => {
+  const localOnlyImages = rows.filter(({ id, on }) => {
     const isRemoved = on.some((each) =>
       affected.some(({ nodeId, goes }) => nodeId === each.nodeId && goes.some((item) => item.id === each.id)),
     )
@@ -76,12 +78,12 @@ export async function previewRemoval(
             'Removed images are pulled again when needed.',
           ),
       ...keptImages(plans),
-      ...(lost.length === 0
+      ...(localOnlyImages.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${formatList(lost.map(({ name }) => name))} cannot be pulled again.`,
+              `${formatList(localOnlyImages.map(({ name }) => name))} cannot be pulled again.`,
               'No registry is known to have it.',
             ),
           ]),
@@ -94,14 +96,14 @@ export async function previewRemoval(
               'Their logs will be lost.',
             ),
           ]),
-      ...reading.nodes.flatMap(({ hostname, error }) =>
+      ...inventory.nodes.flatMap(({ hostname, error }) =>
         error === null ? [] : [consequence('warn', `${hostname} is skipped.`, error.message)],
       ),
     ],
     commands: spaceCommands(plans),
     confirm: `Remove ${subject}`,
     destructive: true,
-    typedName: lost.length === 0 ? null : subject,
+    typedName: localOnlyImages.length === 0 ? null : subject,
     note: 'Each node is checked again just before removal.',
   }
 }
@@ -112,8 +114,8 @@ function keptImages(plans: readonly SpacePlan[]): Consequence[] {
   return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((group) => {
     const [first] = group
     if (first === undefined) return []
-    const where = formatList(group.map(({ hostname }) => hostname))
-    return [consequence('hold', `${first.name} stays on ${where}.`, `${first.why}.`)]
+    const hostnameList = formatList(group.map(({ hostname }) => hostname))
+    return [consequence('hold', `${first.name} stays on ${hostnameList}.`, `${first.why}.`)]
   })
 }
 
@@ -123,7 +125,7 @@ export async function removeImages(deps: CleanupDeps, action: RemoveImagesAction
   const nodes = [...deps.state.nodes.values()].filter(({ state }) => state === 'ready')
   return {
     target: { kind: 'image', id: null, name },
-    follow: cleanNodes(deps, nodes, (reading) => plansOf(reading, action)),
+    follow: cleanNodes(deps, nodes, (inventory) => plansOf(inventory, action)),
     warnings: [],
     undo: null,
     action,

@@ -25,10 +25,10 @@ const MERGE_WINDOW_MS = 20_000
 /** Oldest first. */
 export function buildMarkers({ kind, names, audit, events, since }: MarkersInput): Marker[] {
   const audited = audit
-    .filter((entry) => isMark(entry, kind, names))
+    .filter((entry) => shouldMarkEntry(entry, kind, names))
     .map(({ at, text }) => ({ at: Date.parse(at), text: text.charAt(0).toUpperCase() + text.slice(1) }))
   const external = events.flatMap((event): Marker[] => {
-    const text = isAbout(event, kind, names) ? describeChange(event) : null
+    const text = matchesSubject(event, kind, names) ? describeChange(event) : null
     return text === null ? [] : [{ at: Date.parse(event.at), text }]
   })
   const marks: Marker[] = [...audited]
@@ -39,7 +39,7 @@ export function buildMarkers({ kind, names, audit, events, since }: MarkersInput
 }
 
 /** Whether an audit entry gets a marker. Stack deploys also appear on service charts. Rejected actions are ignored. */
-function isMark(
+function shouldMarkEntry(
   { what, target, outcome }: Entry,
   kind: MetricsSubject['kind'],
   names: readonly string[],
@@ -48,7 +48,7 @@ function isMark(
   return outcome !== 'refused' && prefixes.includes(what.split('.')[0] ?? '') && names.includes(target)
 }
 
-const isAbout = (
+const matchesSubject = (
   { type, actorName }: SwarmEvent,
   kind: MetricsSubject['kind'],
   names: readonly string[],

@@ -7,7 +7,7 @@ import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeCollector } from './nodeCollector.ts'
-import type { TaskContainer, Reader } from './reader.ts'
+import type { TaskContainer, Reader } from './openReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -66,16 +66,16 @@ export class ClusterCollector {
   async *watch(signal: AbortSignal): AsyncGenerator<MetricsSnapshot, void, undefined> {
     await this.#deps.connect(signal)
     const release = this.#hold()
-    let shown: MetricsSnapshot | null = null
+    let lastYielded: MetricsSnapshot | null = null
     const subscribe = (listener: () => void): (() => void) => {
       this.#listeners.add(listener)
       return () => this.#listeners.delete(listener)
     }
     try {
       for await (const _ of watchChanges(subscribe, signal)) {
-        if (this.#latest === null || this.#latest === shown) continue
-        shown = this.#latest
-        yield shown
+        if (this.#latest === null || this.#latest === lastYielded) continue
+        lastYielded = this.#latest
+        yield lastYielded
       }
     } finally {
       release()
@@ -140,12 +140,12 @@ export class ClusterCollector {
       // Start the second round sooner if slow nodes missed the first and have no rates yet.
       const lacksRates =
         rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
-      const watched = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
-      const intervalMs = this.#watchers > 0 ? watched : BACKGROUND_INTERVAL_MS
-      const left = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
-      if (state !== null) await this.#pulse.wait(left(intervalMs), signal)
+      const watchedIntervalMs = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
+      const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
+      const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
+      if (state !== null) await this.#pulse.wait(remainingMs(intervalMs), signal)
       // Each opened page requests a round, which takes seconds in a large cluster, so enforce a minimum interval.
-      await pause(left(watched - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
+      await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
 
@@ -173,9 +173,10 @@ export class ClusterCollector {
     const containers = containersByNode(state.tasks)
     let isOnTime = this.#watchers > 0
     const all = Promise.all(
-      nodeIds.map(async (nodeId, at) => {
+      nodeIds.map(async (nodeId, index) => {
         const node = this.#node(nodeId)
-        if (at >= READ_BATCH_SIZE) await pause(Math.floor(at / READ_BATCH_SIZE) * READ_BATCH_DELAY_MS, signal)
+        if (index >= READ_BATCH_SIZE)
+          await pause(Math.floor(index / READ_BATCH_SIZE) * READ_BATCH_DELAY_MS, signal)
         if (signal.aborted) return
         await node.read(containers.get(nodeId) ?? [], signal)
         if (!isOnTime) await this.#schedulePublish(state, signal)
@@ -184,11 +185,13 @@ export class ClusterCollector {
     // Use the short interval for the first round, so that large clusters also show metrics quickly.
     const intervalMs = this.#latest === null ? WATCHED_INTERVAL_MS : getIntervalMs(state)
     const done = new AbortController()
-    const until = AbortSignal.any([signal, done.signal])
+    const waitSignal = AbortSignal.any([signal, done.signal])
     // A new watcher ends the long background wait.
     await Promise.race([
       all,
-      isOnTime ? pause(ROUND_WAIT_RATIO * intervalMs, until) : this.#pulse.wait(BACKGROUND_WAIT_MS, until),
+      isOnTime
+        ? pause(ROUND_WAIT_RATIO * intervalMs, waitSignal)
+        : this.#pulse.wait(BACKGROUND_WAIT_MS, waitSignal),
     ])
     done.abort()
     isOnTime = false
@@ -227,7 +230,7 @@ export class ClusterCollector {
       error === null ? [] : [{ nodeId, error }],
     )
     if (read.length === 0 && failed.length === 0) return
-    const lacking = [...this.#nodes].flatMap(([nodeId, node]) =>
+    const partialErrors = [...this.#nodes].flatMap(([nodeId, node]) =>
       node.error === null && node.partialError !== null ? [{ nodeId, error: node.partialError }] : [],
     )
     const tasks = read.flatMap(({ nodeId }) => this.#nodes.get(nodeId)?.tasks ?? [])
@@ -245,7 +248,7 @@ export class ClusterCollector {
         tasks.flatMap((node) =>
           kind === 'service' ? node.ofService(id) : node.nodeId === id ? [...node] : [],
         ),
-      missing: [...failed, ...lacking].map(({ nodeId, error }) => ({ nodeId, error: error.toData() })),
+      missing: [...failed, ...partialErrors].map(({ nodeId, error }) => ({ nodeId, error: error.toData() })),
     }
     for (const listener of this.#listeners) listener()
   }

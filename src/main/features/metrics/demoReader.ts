@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Batch } from './history/series.ts'
-import type { Reader } from './reader.ts'
+import type { Reader } from './openReader.ts'
 import { ReaderOutput } from './readerOutput.ts'
 
 const count = z.number()

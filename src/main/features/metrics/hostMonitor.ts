@@ -43,18 +43,19 @@ export class HostMonitor {
     for (const id of this.#known.keys()) if (!currentIds.has(id)) this.#known.delete(id)
     for (const { id, hostname, state } of nodes) {
       const ready = state === 'ready'
-      const known = this.#known.get(id)
-      const isDue = known === undefined || now - known.checkedAt >= (ready ? HOUR_MS : LOST_NODE_INTERVAL_MS)
-      if (isDue || known.ready !== ready) void this.#checkHost(id, hostname, ready, now)
+      const lastCheck = this.#known.get(id)
+      const isDue =
+        lastCheck === undefined || now - lastCheck.checkedAt >= (ready ? HOUR_MS : LOST_NODE_INTERVAL_MS)
+      if (isDue || lastCheck.ready !== ready) void this.#checkHost(id, hostname, ready, now)
     }
     const medianOffsetMs = median(
       [...this.#known.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []),
     )
-    return [...this.#known].flatMap(([id, known]) => {
-      if (!known.ready)
-        return known.lost === null ? [] : [{ kind: 'lost', id, amount: 0, left: 0, ...known.lost }]
-      const mesh = known.ipvs === false ? [{ kind: 'noMesh', id, amount: 0, left: 0 } as const] : []
-      return [...checkClock(id, known, medianOffsetMs), ...checkCertificate(id, known, now), ...mesh]
+    return [...this.#known].flatMap(([id, lastCheck]) => {
+      if (!lastCheck.ready)
+        return lastCheck.lost === null ? [] : [{ kind: 'lost', id, amount: 0, left: 0, ...lastCheck.lost }]
+      const mesh = lastCheck.ipvs === false ? [{ kind: 'noMesh', id, amount: 0, left: 0 } as const] : []
+      return [...checkClock(id, lastCheck, medianOffsetMs), ...checkCertificate(id, lastCheck, now), ...mesh]
     })
   }
 
@@ -67,8 +68,8 @@ export class HostMonitor {
       ipvs: null,
       lost: null,
     }
-    const before = this.#known.get(id)
-    this.#known.set(id, before?.ready === ready ? { ...before, checkedAt } : empty)
+    const previousCheck = this.#known.get(id)
+    this.#known.set(id, previousCheck?.ready === ready ? { ...previousCheck, checkedAt } : empty)
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
     const release = await this.#slots.acquire(signal).catch(() => null)
     if (release === null) return
@@ -88,10 +89,10 @@ export class HostMonitor {
 }
 
 function checkClock(id: string, { clockOffsetMs }: HostCheck, medianOffsetMs: number): ResourcePressure[] {
-  const off = (clockOffsetMs ?? medianOffsetMs) - medianOffsetMs
-  return Math.abs(off) < MAX_CLOCK_SKEW_MS
+  const skewMs = (clockOffsetMs ?? medianOffsetMs) - medianOffsetMs
+  return Math.abs(skewMs) < MAX_CLOCK_SKEW_MS
     ? []
-    : [{ kind: 'clockApart', id, amount: Math.round(off / 1000), left: 0 }]
+    : [{ kind: 'clockApart', id, amount: Math.round(skewMs / 1000), left: 0 }]
 }
 
 function checkCertificate(id: string, { certificate }: HostCheck, now: number): ResourcePressure[] {
@@ -118,12 +119,12 @@ async function probeLostNode(host: Host, signal: AbortSignal): Promise<HostCheck
 function describeProbeError(thrown: unknown, hostname = ''): HostCheck['lost'] {
   const { code, details } = toAppError(thrown, 'Reaching the node')
   if (code === 'nodeLink.otherMachine') {
-    const isFree = details?.['nodeId'] === ''
+    const isOutsideSwarm = details?.['nodeId'] === ''
     return {
-      probeResult: isFree
+      probeResult: isOutsideSwarm
         ? 'its host is running, but has left the swarm'
         : 'its address now belongs to a different node',
-      hasLeft: isFree && details['name'] === hostname,
+      hasLeft: isOutsideSwarm && details['name'] === hostname,
     }
   }
   if (code.startsWith('docker.')) return { probeResult: 'SSH is responding, but Docker is not running' }

@@ -5,7 +5,7 @@ import type { Activity } from '../activity/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { metricsHandlers } from './handlers.ts'
-import { openHistory } from './history/history.ts'
+import { openHistory } from './history/historyClient.ts'
 import { Metrics } from './metrics.ts'
 import { selectClusters, recordInBackground } from './recordInBackground.ts'
 

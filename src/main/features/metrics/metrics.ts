@@ -17,14 +17,14 @@ import { readDisk } from '../../core/nodeLinks/readDisk.ts'
 import { readDemoHistory } from './demoReader.ts'
 import { buildCharts, type Charts } from './history/buildCharts.ts'
 import { ranges, type HistoryRange } from './history/resolutions.ts'
-import type { History } from './history/history.ts'
+import type { History } from './history/historyClient.ts'
 import type { Subject } from './history/series.ts'
 import { toSamples } from './history/toSamples.ts'
 import { DiskAnalyzer } from './diskAnalyzer.ts'
 import { fullestDisk, type FullestDisk } from './fullestDisk.ts'
 import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
-import { openReader } from './reader.ts'
+import { openReader } from './openReader.ts'
 import { OOM_REPORT_MS, PressureMonitor } from './pressureMonitor.ts'
 
 export interface MetricsDeps {
@@ -163,14 +163,14 @@ export class Metrics {
     })
     const exits =
       service === null ? { before: 0, list: [] } : activity.exitsSince(connectionId, service.id, since)
-    const named = (lines: typeof byNode.cpu) =>
+    const withHostnames = (lines: typeof byNode.cpu) =>
       lines.map((line) => ({
         ...line,
         name: state.nodes.get(line.name)?.hostname ?? line.name.slice(0, 12),
       }))
     return {
       ...chart,
-      byNode: { cpu: named(byNode.cpu), memory: named(byNode.memory) },
+      byNode: { cpu: withHostnames(byNode.cpu), memory: withHostnames(byNode.memory) },
       bounds,
       marks,
       exits,
@@ -264,7 +264,7 @@ export class Metrics {
         ...hosts.check([...state.nodes.values()], at),
       ])
     }
-    let last = 0
+    let lastSampleAt = 0
     const collector = new ClusterCollector({
       connect: (signal) => state(connectionId, signal),
       clusterState: () => currentState(connectionId),
@@ -273,9 +273,11 @@ export class Metrics {
       onRound: (metrics, state) => {
         const to = Date.parse(metrics.at)
         const from =
-          to - last > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs) ? to - FIRST_SAMPLE_SPAN_MS : last
-        const samples = toSamples(metrics, state, new Date(last).toISOString())
-        last = to
+          to - lastSampleAt > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs)
+            ? to - FIRST_SAMPLE_SPAN_MS
+            : lastSampleAt
+        const samples = toSamples(metrics, state, new Date(lastSampleAt).toISOString())
+        lastSampleAt = to
         history.add({ connectionId, from, to, samples, paceMs: metrics.paceMs })
         latest = { metrics, state }
         publishPressures()
@@ -300,22 +302,22 @@ export class Metrics {
     signal: AbortSignal,
   ): Promise<MetricsHistory['bounds']> {
     const engine = await this.#deps.engine(connectionId, signal)
-    const read = withLimits.safeParse(await inspectService(engine, id, signal))
+    const read = serviceLimitsSchema.safeParse(await inspectService(engine, id, signal))
     if (!read.success)
       throw new AppError('engine.failed', `Docker returned an unexpected response for service ${name}.`, {
         cause: read.error,
       })
     const limits = read.data.Spec.TaskTemplate?.Resources?.Limits
     return {
-      cpuLimit: bound(limits?.NanoCPUs, 1e7),
-      cpuReserved: bound(needs.nanoCpus, 1e7),
-      memoryLimit: bound(limits?.MemoryBytes),
-      memoryReserved: bound(needs.memoryBytes),
+      cpuLimit: scaleOrNull(limits?.NanoCPUs, 1e7),
+      cpuReserved: scaleOrNull(needs.nanoCpus, 1e7),
+      memoryLimit: scaleOrNull(limits?.MemoryBytes),
+      memoryReserved: scaleOrNull(needs.memoryBytes),
     }
   }
 }
 
-const withLimits = z.object({
+const serviceLimitsSchema = z.object({
   Spec: z.object({
     TaskTemplate: z
       .object({
@@ -334,7 +336,7 @@ const noBounds: MetricsHistory['bounds'] = {
   memoryReserved: null,
 }
 /** Docker uses 0 for "not set". */
-const bound = (amount: number | undefined, unit = 1): number | null => (amount ? amount / unit : null)
+const scaleOrNull = (amount: number | undefined, unit = 1): number | null => (amount ? amount / unit : null)
 
 interface ResolvedSubject {
   readonly subject: Subject

@@ -56,19 +56,19 @@ export class PressureMonitor {
       if (amount < rules[kind].clearBelow) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }
-    const killed: TaskMetrics[] = []
-    const read = new Set<string>()
+    const tasksWithKills: TaskMetrics[] = []
+    const readNodeIds = new Set<string>()
     for (const task of tasks) {
       const { serviceId, memoryUsed, memoryLimit, throttledPercent } = task
-      read.add(task.nodeId)
-      if ((task.oomKills ?? 0) > 0) killed.push(task)
+      readNodeIds.add(task.nodeId)
+      if ((task.oomKills ?? 0) > 0) tasksWithKills.push(task)
       trackMax('memoryNearLimit', serviceId, percentUsed(memoryUsed, memoryLimit))
       trackMax('throttled', serviceId, throttledPercent ?? 0)
     }
     for (const kind of ['memoryNearLimit', 'throttled'] as const)
       for (const [serviceId, amount] of worst[kind]) check(kind, serviceId, amount)
     for (const key of this.#since.keys()) if (!seen.has(key)) this.#since.delete(key)
-    return [...found, ...this.#killsOf(killed, read, now)]
+    return [...found, ...this.#killsOf(tasksWithKills, readNodeIds, now)]
   }
 
   /** Records an OOM kill of a task's main process, which polling misses because the container exits. `at` is epoch ms. */
@@ -77,7 +77,7 @@ export class PressureMonitor {
   }
 
   /** @param tasks the tasks with OOM kills @param read nodes whose tasks were read */
-  #killsOf(tasks: readonly TaskMetrics[], read: ReadonlySet<string>, now: number): ResourcePressure[] {
+  #killsOf(tasks: readonly TaskMetrics[], readNodeIds: ReadonlySet<string>, now: number): ResourcePressure[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
       if (oomKills === null) continue
@@ -87,7 +87,7 @@ export class PressureMonitor {
       if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
     }
     this.#kills = kills
-    this.#known = read
+    this.#known = readNodeIds
     this.#killed = this.#killed.filter((kill) => now - kill.at < OOM_REPORT_MS)
     return [...Map.groupBy(this.#killed, (kill) => kill.serviceId)].map(([id, kills]) => ({
       kind: 'outOfMemory' as const,

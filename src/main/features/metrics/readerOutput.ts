@@ -1,6 +1,6 @@
 // Parses one response of the reader script. See readerProgram.ts for the format.
 import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
-import type { TaskContainer } from './reader.ts'
+import type { TaskContainer } from './openReader.ts'
 
 /** Returns the key at the start of a container's line. */
 type KeyOf = (container: TaskContainer) => string | number | undefined

@@ -2,7 +2,7 @@
 import type { Lease } from '../../core/store/lease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Log } from '../../core/deps.ts'
-import type { History } from './history/history.ts'
+import type { History } from './history/historyClient.ts'
 import type { Metrics } from './metrics.ts'
 
 export interface BackgroundRecordingDeps {

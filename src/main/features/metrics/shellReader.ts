@@ -7,7 +7,7 @@ import type { Host, Shell } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Reading } from './counters.ts'
 import { readContainerStats } from './engineReader.ts'
-import type { TaskContainer, Reader } from './reader.ts'
+import type { TaskContainer, Reader } from './openReader.ts'
 import { ReaderOutput } from './readerOutput.ts'
 import { readerScript } from './readerProgram.ts'
 

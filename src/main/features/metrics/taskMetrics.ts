@@ -42,15 +42,15 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
 
   /** Replaces the previous reading. The first reading has gauges but no rates. */
   update(tasks: Iterable<TaskCounters>): this {
-    const before = { taskIds: this.#taskIds, rows: this.#rows.slice() }
+    const previousReading = { taskIds: this.#taskIds, rows: this.#rows.slice() }
     this.#taskIds = []
     this.#serviceIds = []
     let row = -1
-    let earlier = -1
-    const previous = (at: number): number | null =>
-      earlier < 0 ? null : nanToNull(before.rows[earlier * ROW_WIDTH + at])
-    const put = (at: number, value: number | null = null): void => {
-      this.#rows[row * ROW_WIDTH + at] = value ?? NaN
+    let previousRow = -1
+    const previous = (index: number): number | null =>
+      previousRow < 0 ? null : nanToNull(previousReading.rows[previousRow * ROW_WIDTH + index])
+    const put = (index: number, value: number | null = null): void => {
+      this.#rows[row * ROW_WIDTH + index] = value ?? NaN
     }
     const putBytes = (rate: number, counter: number, bytes: number | null, seconds: number): void => {
       put(rate, bytesPerSecond(previous(counter), bytes, seconds))
@@ -60,8 +60,10 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
       row += 1
       if (row * ROW_WIDTH === this.#rows.length) this.#grow()
       // Tasks usually arrive in the same order as last time.
-      earlier =
-        before.taskIds[earlier + 1] === task.taskId ? earlier + 1 : before.taskIds.indexOf(task.taskId)
+      previousRow =
+        previousReading.taskIds[previousRow + 1] === task.taskId
+          ? previousRow + 1
+          : previousReading.taskIds.indexOf(task.taskId)
       this.#taskIds.push(task.taskId)
       this.#serviceIds.push(task.serviceId)
       const seconds = task.clock - (previous(column.clock) ?? task.clock)
@@ -102,7 +104,7 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     nodes: readonly NodeTaskMetrics[],
     running: ReadonlyMap<string, number>,
   ): ServiceMetrics[] {
-    const indexes = new Map([...running.keys()].map((id, at) => [id, at]))
+    const indexes = new Map([...running.keys()].map((id, index) => [id, index]))
     const measured = new Uint32Array(running.size)
     const sums = new Float64Array(running.size * SUMMED_COLUMNS)
     /** How many tasks are in each sum. */
@@ -112,8 +114,8 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
         const service = indexes.get(node.#serviceIds[row] ?? '')
         if (service === undefined) continue
         measured[service] = (measured[service] ?? 0) + 1
-        for (let at = 0, sum = service * SUMMED_COLUMNS; at < SUMMED_COLUMNS; at++, sum++) {
-          const value = node.#rows[row * ROW_WIDTH + at] ?? NaN
+        for (let index = 0, sum = service * SUMMED_COLUMNS; index < SUMMED_COLUMNS; index++, sum++) {
+          const value = node.#rows[row * ROW_WIDTH + index] ?? NaN
           if (Number.isNaN(value)) continue
           sums[sum] = (sums[sum] ?? 0) + value
           counts[sum] = (counts[sum] ?? 0) + 1
@@ -121,9 +123,9 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
       }
     return [...running].map(([serviceId, count], service) => {
       const tasks = measured[service] ?? 0
-      const countOf = (at: number): number => counts[service * SUMMED_COLUMNS + at] ?? 0
-      const total = (at: number, divisor = 1): number | null =>
-        countOf(at) === 0 ? null : rounded((sums[service * SUMMED_COLUMNS + at] ?? 0) / divisor)
+      const countOf = (index: number): number => counts[service * SUMMED_COLUMNS + index] ?? 0
+      const total = (index: number, divisor = 1): number | null =>
+        countOf(index) === 0 ? null : rounded((sums[service * SUMMED_COLUMNS + index] ?? 0) / divisor)
       return {
         serviceId,
         cpuPercent: total(column.cpuPercent),
@@ -147,8 +149,8 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     this.#rows = rows
   }
 
-  #at(row: number, at: number): number | null {
-    return nanToNull(this.#rows[row * ROW_WIDTH + at])
+  #at(row: number, index: number): number | null {
+    return nanToNull(this.#rows[row * ROW_WIDTH + index])
   }
 
   #toMetrics(row: number): TaskMetrics {

@@ -1,5 +1,5 @@
 import { commandLine } from '../../../shared/actions/index.ts'
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { createNetwork, readNetworkContext, removeNetwork } from './networkActions.ts'
 import { createNetworkPreview, removeNetworkPreview } from './networkPreviews.ts'

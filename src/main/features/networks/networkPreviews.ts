@@ -3,7 +3,7 @@ import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { findNodeSubnetConflict } from '../../../shared/network/networkCheck.ts'
 import { recreatedByStackWarning, consequence, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import {
   checkNetwork,
   assertRemovable,

@@ -1,5 +1,5 @@
-import { defineAction, type ActionContext } from '../../core/actions/define.ts'
-import { retryDuringElection } from '../../core/state/leaderless.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
+import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
 import { availabilityPreview, type NodeContext } from './availabilityPreview.ts'

@@ -61,14 +61,14 @@ export function availabilityPreview(action: Action, context: NodeContext): Body 
 }
 
 function describePause(context: NodeContext): Consequence[] {
-  const live = liveTasks(context.tasks).length
+  const liveTaskCount = liveTasks(context.tasks).length
   return [
     consequence('hold', `${context.node.hostname} accepts no new tasks.`),
-    live === 0
+    liveTaskCount === 0
       ? consequence('idle', 'No tasks are running on it.')
       : consequence(
           'ok',
-          `Its ${pluralize(live, 'task')} ${live === 1 ? 'keeps' : 'keep'} running.`,
+          `Its ${pluralize(liveTaskCount, 'task')} ${liveTaskCount === 1 ? 'keeps' : 'keep'} running.`,
           'If a task stops, it is replaced on another node.',
         ),
     ...describeLastActiveNodes(context),
@@ -84,13 +84,13 @@ export function describeLastActiveNodes(
   const leaving = active.filter(({ id }) => id === node.id || together.has(id))
   const others = active.filter((other) => !leaving.includes(other) && other.state === 'ready')
   if (others.length > 1 || node.availability !== 'active') return []
-  const [only] = others
+  const [lastActiveNode] = others
   const names = formatList(
     leaving.map(({ hostname }) => hostname),
     leaving.length,
   )
   const isSingle = leaving.length <= 1
-  return only === undefined
+  return lastActiveNode === undefined
     ? [
         consequence(
           'bad',
@@ -102,8 +102,8 @@ export function describeLastActiveNodes(
         consequence(
           'warn',
           isSingle
-            ? `Only ${only.hostname} stays active.`
-            : `Without ${names}, only ${only.hostname} stays active.`,
+            ? `Only ${lastActiveNode.hostname} stays active.`
+            : `Without ${names}, only ${lastActiveNode.hostname} stays active.`,
           'All tasks will run on that node. If it fails, every service goes down.',
         ),
       ]

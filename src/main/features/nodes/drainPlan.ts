@@ -1,5 +1,5 @@
 // Predicts where the tasks of a drained node go, and which services can be scaled up first.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -124,11 +124,11 @@ const isSuitable = (node: SwarmNode, service: Service): boolean =>
 export function* planDrain(context: DrainContext): SliceableWork<DrainPlan> {
   const { together } = context
   const moves = yield* planMoves(context, yield* buildPlacementIndex(context))
-  const alone = moves.filter(
+  const singleNodeMoves = moves.filter(
     ({ runsOnlyHere: isAlone, fate, placed, service }) =>
       isAlone && (placed > 0 || fate === 'ends') && service.mode.kind === 'replicated',
   )
-  const candidates = alone.map((move) => ({ move, why: findScaleUpBlocker(move) }))
+  const candidates = singleNodeMoves.map((move) => ({ move, why: findScaleUpBlocker(move) }))
   return {
     moves,
     scaleUps: candidates.flatMap(({ move: { service }, why }) =>

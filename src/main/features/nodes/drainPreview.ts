@@ -8,7 +8,7 @@ import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainPlan, type DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 export type DrainAction = ActionOf<'node.drain'>
 

@@ -2,7 +2,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { FailureCause } from '../../../shared/model/failure.ts'
+import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import {
   hostPortsOf,

@@ -1,10 +1,10 @@
 // Nodes and the network tests between them.
 import type { Core } from '../../core/core.ts'
-import { bindTools } from '../../core/actions/define.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
 import { nodesHandlers } from './handlers.ts'
 import { createNetworkTestStore } from './network/networkTestStore.ts'
 import { NetworkMonitor } from './network/networkMonitor.ts'
-import type { NodeTools } from './tools.ts'
+import type { NodeTools } from './nodeTools.ts'
 import { nodeActions } from './actions.ts'
 
 export { queryNodes, type NodeQueryResults } from './queryNodes.ts'

@@ -1,5 +1,5 @@
 // Predicts what would happen if a node failed now. Uses only the cluster state and contacts no node.
-import type { FailureFinding, NodeFailure } from '../../../shared/model/failure.ts'
+import type { FailureFinding, NodeFailure } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'

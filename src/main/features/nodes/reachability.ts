@@ -1,7 +1,7 @@
 // Checks whether Docker on a node is directly reachable, for requests that a manager cannot forward.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pause } from '../../../shared/util/pause.ts'
 

@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
-import type { SpecFacts } from '../services/specFacts.ts'
+import type { SpecFacts } from '../services/specSummary.ts'
 import {
   startFakeSwarm,
   run,

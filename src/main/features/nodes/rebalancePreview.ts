@@ -8,7 +8,7 @@ import { spreadOf } from '../../../shared/swarm/unevenServices.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 export type RebalanceAction = ActionOf<'cluster.rebalance'>
 

@@ -1,7 +1,7 @@
 // Removes a node from the swarm: demotes it, drains it, makes it leave and deletes its entry.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { getNodeReference } from './nodeCommands.ts'

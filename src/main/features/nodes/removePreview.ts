@@ -6,7 +6,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/consequen
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { simulateDemotion } from './quorum.ts'
 import { describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
 import { isDifferentNode, type NodeReachability } from './reachability.ts'

@@ -19,12 +19,12 @@ export function describeRoleEffects(
   { node, nodes, services, tasks }: RoleContext,
   role: SwarmNode['role'],
 ): Consequence[] {
-  const next = { ...node, role }
-  const after = [...nodes.values()].map((each) => (each.id === node.id ? next : each))
+  const updatedNode = { ...node, role }
+  const updatedNodes = [...nodes.values()].map((each) => (each.id === node.id ? updatedNode : each))
   const live = liveTasks(tasks)
   const constrained = [...services.values()].filter(({ constraints }) => constraints.some(isRoleConstraint))
   const mustLeave = (service: Service): boolean =>
-    !meetsConstraints(next, service.constraints) && countTasksOnNode(service) > 0
+    !meetsConstraints(updatedNode, service.constraints) && countTasksOnNode(service) > 0
   const staying = [...services.values()].filter(
     (service) => countTasksOnNode(service) > 0 && !mustLeave(service),
   )
@@ -51,37 +51,37 @@ export function describeRoleEffects(
   function describeEviction(service: Service): Consequence {
     const serviceTasks = live.filter(({ serviceId }) => serviceId === service.id)
     const tasksOnNode = countTasksOnNode(service)
-    const only = `It runs on ${role === 'worker' ? 'managers' : 'workers'} only`
-    const others = eligibleNodes(after, service.constraints)
+    const constraintText = `It runs on ${role === 'worker' ? 'managers' : 'workers'} only`
+    const others = eligibleNodes(updatedNodes, service.constraints)
     const names = formatList(others.map(({ hostname }) => hostname))
     if (service.mode.kind.startsWith('global')) {
       const ports = hostPortsOf(service)
-      const open =
+      const openPortsNote =
         ports.length === 0 || others.length === 0
           ? ''
           : `; ${formatList(ports)} ${ports.length === 1 ? 'stays' : 'stay'} open on ${names}`
       return consequence(
         'warn',
         `${service.name} loses ${tasksOnNode} of ${pluralize(serviceTasks.length, 'task')}.`,
-        `${only}${open}.`,
+        `${constraintText}${openPortsNote}.`,
       )
     }
     return others.length === 0
       ? consequence(
           'bad',
           `${service.name} has no other node for ${tasksOnNode === 1 ? 'its task' : `${tasksOnNode} tasks`}.`,
-          `${only}, and no other node is eligible.`,
+          `${constraintText}, and no other node is eligible.`,
         )
       : consequence(
           'warn',
           `${pluralize(tasksOnNode, 'task')} of ${service.name} ${tasksOnNode === 1 ? 'moves' : 'move'}.`,
-          `${only}: ${names}.`,
+          `${constraintText}: ${names}.`,
         )
   }
 
   function describeEligibility(service: Service): Consequence[] {
     const matchedBefore = meetsConstraints(node, service.constraints)
-    if (matchedBefore || !meetsConstraints(next, service.constraints)) return []
+    if (matchedBefore || !meetsConstraints(updatedNode, service.constraints)) return []
     return [
       service.mode.kind.startsWith('global')
         ? consequence('busy', `${service.name} starts a task there.`, `It runs on every ${role}.`)

@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { staleValueError } from '../services/index.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
 import {
   describeQuorumAfterPromotion,

@@ -1,6 +1,6 @@
 // Finds services and managers that depend on a single node.
-import { byName } from '../../../shared/text/byName.ts'
-import type { SinglePoint } from '../../../shared/model/failure.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
+import type { SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'
@@ -44,17 +44,17 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
   const all = [...nodes.values()]
   const activeNodes = all.filter(acceptsTasks)
   const points: SinglePoint[] = [...managerPoints(nodes, all)]
-  const [only] = activeNodes
-  if (activeNodes.length === 1 && only !== undefined) {
+  const [onlyActiveNode] = activeNodes
+  if (activeNodes.length === 1 && onlyActiveNode !== undefined) {
     if (services.size === 0) return points
     const remedy = 'Add a node, or activate one that is drained or paused.'
     return [
       ...points,
       {
         service: null,
-        nodes: [toNodeRef(only)],
+        nodes: [toNodeRef(onlyActiveNode)],
         outcome: 'down',
-        text: `${nameOf(only)} is the only node that accepts tasks`,
+        text: `${nameOf(onlyActiveNode)} is the only node that accepts tasks`,
         effect: 'If it fails, every service is down until it is back.',
         causes: [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }],
       },

@@ -6,7 +6,7 @@ import type { OldAddress } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf, portOf, joinHostPort } from '../../core/state/savedAddresses.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 
 const placeholderHosts: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1'])

@@ -25,7 +25,7 @@ import {
   canonicalizeSpec,
   depsFor,
   applyEdits,
-  findMove,
+  findNodeMoveRisk,
   mountsOf,
   loadSpecNames,
   NO_ASSESSMENT,
@@ -61,12 +61,12 @@ export async function assessAction(action: Action, context: AssessmentContext): 
   if (isAppAction(action)) return assessChanges(await findAppChanges(action, context), context)
   if (isNodeAction(action)) return assessNodeChange(action, context)
   if (!isRestartingAction(action)) return NO_ASSESSMENT
-  const withData = await findServicesWithData(context)
-  if (withData.length === 0) return NO_ASSESSMENT
+  const servicesWithData = await findServicesWithData(context)
+  if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestarted(action, context))
-  const chosen = withData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
+  const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
   // Also assess a volume that is being unmounted: if the service changes nodes, remounting will not restore its data.
-  return assessChanges(await readUnchanged(chosen, true, context), context)
+  return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
 /** Returns the names or ids of the services that the action restarts. */
@@ -110,17 +110,17 @@ async function findServiceChanges(action: ServiceAction, context: AssessmentCont
   const service = await readService(engine, action.service, signal)
   const { Spec: before, PreviousSpec: previous } = service
   if (action.kind === 'service.restart')
-    return [{ ...unchanged(service, true), after: specForRestart(service), isPinned: true }]
-  if (action.kind === 'task.replace') return [{ ...unchanged(service, true), isPinned: true }]
+    return [{ ...toNoOpChange(service, true), after: specForRestart(service), isPinned: true }]
+  if (action.kind === 'task.replace') return [{ ...toNoOpChange(service, true), isPinned: true }]
   if (action.kind === 'service.scale')
-    return [{ ...unchanged(service, false), after: scaledTo(before, action.replicas), isPinned: true }]
+    return [{ ...toNoOpChange(service, false), after: scaledTo(before, action.replicas), isPinned: true }]
   if (action.kind === 'service.image')
-    return [unchanged(service, action.newest !== undefined || action.image !== imageOf(before))]
+    return [toNoOpChange(service, action.newest !== undefined || action.image !== imageOf(before))]
   const after: RawSpec =
     action.kind === 'service.edit'
       ? applyEdits(before, action.changes, await loadSpecNames(engine, action.changes, signal))
       : (previous ?? before)
-  return [changedTo(service, after)]
+  return [toSpecChange(service, after)]
 }
 
 async function findAppChanges(action: AppAction, context: AssessmentContext): Promise<SpecChange[]> {
@@ -129,18 +129,18 @@ async function findAppChanges(action: AppAction, context: AssessmentContext): Pr
   const labels = labelsOf(service.Spec)
   // The data of a preview is disposable.
   if (readAppRecord(labels) === null || readPreviewMark(labels) !== null) return []
-  return [changedTo(service, await predictAppSpec(action, service.Spec, context))]
+  return [toSpecChange(service, await predictAppSpec(action, service.Spec, context))]
 }
 
-function changedTo(service: RawService, after: RawSpec): SpecChange {
+function toSpecChange(service: RawService, after: RawSpec): SpecChange {
   const restarts = restartsTasks(
     canonicalizeSpec(service.Spec, new Map()),
     canonicalizeSpec(after, new Map()),
   )
-  return { ...unchanged(service, restarts), after }
+  return { ...toNoOpChange(service, restarts), after }
 }
 
-const unchanged = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecChange => ({
+const toNoOpChange = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecChange => ({
   id,
   name: spec.Name,
   before: spec,
@@ -150,36 +150,36 @@ const unchanged = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecC
 
 async function assessNodeChange(action: NodeAction, context: AssessmentContext): Promise<AssessedAction> {
   const { engine, signal } = context
-  const withData = await findServicesWithData(context)
-  if (withData.length === 0) return NO_ASSESSMENT
+  const servicesWithData = await findServicesWithData(context)
+  if (servicesWithData.length === 0) return NO_ASSESSMENT
   const before = await readNodes(context)
   const node = await getNode(engine, action.node, signal)
   const changed = await changeNode(action, node, context)
   // Treat other nodes in the same drain as paused. Their services are assessed by their own actions.
-  const together = new Set('together' in action ? action.together : [])
+  const batchNodes = new Set('together' in action ? action.together : [])
   const others = new Map(
     [...before].map(([id, each]) => {
-      const isClosed = id !== node.id && (together.has(id) || together.has(each.hostname))
-      return [id, isClosed ? { ...each, availability: 'pause' as const } : each]
+      const isInBatch = id !== node.id && (batchNodes.has(id) || batchNodes.has(each.hostname))
+      return [id, isInBatch ? { ...each, availability: 'pause' as const } : each]
     }),
   )
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
-  const here = new Set(tasks.map(({ serviceId }) => serviceId))
+  const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
   // Include services that are waiting for this node, to record their data location before its tasks are deleted.
-  const mayWaitForIt = ({ running, desired, constraints }: Service): boolean =>
+  const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
-  const affected = withData.filter(
+  const affected = servicesWithData.filter(
     (service) =>
-      here.has(service.id) ||
-      mayWaitForIt(service) ||
+      servicesOnNode.has(service.id) ||
+      mayWaitForNode(service) ||
       meetsConstraints(node, service.constraints) !== meetsConstraints(changed, service.constraints),
   )
-  const changes = await readUnchanged(affected, false, context)
+  const changes = await readNoOpChanges(affected, false, context)
   const assessments = (await assessData(changes, depsFor(context, nodes), signal)).map((each) => {
     // Ignore risks that exist even without this change.
-    const earlier = findMove(each.change, each.location, each.volumes, others)
-    return { ...each, risks: each.risks.filter(({ text }) => text !== earlier?.text) }
+    const existingRisk = findNodeMoveRisk(each.change, each.location, each.volumes, others)
+    return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
   })
   return { assessments, nodes }
 }
@@ -204,7 +204,7 @@ async function findServicesWithData({ state, tools, signal }: AssessmentContext)
   )
 }
 
-async function readUnchanged(
+async function readNoOpChanges(
   services: readonly Service[],
   restarts: boolean,
   { engine, signal }: AssessmentContext,
@@ -212,6 +212,6 @@ async function readUnchanged(
   if (services.length === 0) return []
   const ids = services.map(({ id }) => id)
   return (await listRawServices(engine, ids, signal)).map((each) =>
-    unchanged(rawService.parse(each), restarts),
+    toNoOpChange(rawService.parse(each), restarts),
   )
 }

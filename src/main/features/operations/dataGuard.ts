@@ -7,8 +7,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
-import type { ActionRegistry } from './registry.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import type { ActionRegistry } from './actionRegistry.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import {
@@ -53,14 +53,14 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     const body = await actions.preview(action, context)
     const { assessments, nodes } = await assessAction(action, contextOf(context))
     const dataRisks = [...(body.dataRisks ?? []), ...assessments.flatMap(({ risks }) => risks)]
-    const stays = assessments
+    const pinNotices = assessments
       .filter(needsPin)
       .map(({ change, location }) =>
         consequence('ok', `${change.name} starts on ${nodeNames(location.nodes, nodes)}, where its data is.`),
       )
     return {
       ...body,
-      consequences: [...body.consequences, ...stays],
+      consequences: [...body.consequences, ...pinNotices],
       // Remove the undo note, because an undo cannot recover data that was written in the meantime.
       ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
     }
@@ -118,8 +118,8 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
           ? { ...accepted.action, acceptDataLoss: undefined }
           : accepted.action,
       warnings: [...accepted.warnings, ...risks.map(({ text }) => `Data loss was accepted: ${text}`)],
-      verify: async (steps, until) => {
-        for (const { change } of pinned) await runToEnd(returnToNode(change.id, pins, steps, until))
+      verify: async (steps, verifySignal) => {
+        for (const { change } of pinned) await runToEnd(returnToNode(change.id, pins, steps, verifySignal))
       },
       onEnd: (finalState, detail) => {
         for (const { change } of pinned) pins.releaseLater(change.id)

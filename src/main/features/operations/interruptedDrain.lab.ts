@@ -6,7 +6,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../testing/lab/raftApp.ts'
+} from '../../../testing/lab/labInstance.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 

@@ -43,19 +43,24 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   if (state?.synced !== true || state.problem !== null) return 'unknown'
   const node = state.nodes.get(target.id ?? '')
   if (node === undefined) return 'nothing'
-  const before = undo?.kind === 'node.availability' ? undo.availability : 'active'
+  const previousAvailability = undo?.kind === 'node.availability' ? undo.availability : 'active'
   // Removing a manager demotes it first, so an interrupted removal can leave it as a worker.
   const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
-  if (!isDemoted && node.availability === before && node.state === 'ready') return 'nothing'
+  if (!isDemoted && node.availability === previousAvailability && node.state === 'ready') return 'nothing'
   // Omit `from`, so that the undo works whether the node was left paused or drained.
-  const restoreAvailability = { kind: 'node.availability', node: node.id, availability: before } as const
+  const restoreAvailability = {
+    kind: 'node.availability',
+    node: node.id,
+    availability: previousAvailability,
+  } as const
   if (!isDemoted)
     return { detail: describeNodeState(node), undo: node.state === 'ready' ? restoreAvailability : null }
-  const promoted = { kind: 'node.role', node: node.id, role: 'manager', force: false } as const
-  const effect = node.availability === before && node.state === 'ready' ? '' : `; ${describeNodeState(node)}`
+  const promoteAction = { kind: 'node.role', node: node.id, role: 'manager', force: false } as const
+  const effect =
+    node.availability === previousAvailability && node.state === 'ready' ? '' : `; ${describeNodeState(node)}`
   return {
     detail: `${node.hostname} was a manager and is a worker now${effect}`,
-    undo: node.state === 'ready' ? promoted : null,
+    undo: node.state === 'ready' ? promoteAction : null,
   }
 }
 
@@ -68,10 +73,10 @@ function getDeployEffect(
   const service = [...state.services.values()].find(({ name }) => name === app)
   if (service === undefined) return { detail: `${app} was not created`, undo: null }
   const versions = readAppRecord(service.labels)?.versions ?? []
-  const now = versions.find(({ image }) => image === service.image)?.commit ?? 'another version'
-  return commit.startsWith(now)
-    ? { detail: `${app} was updated to commit ${now} despite the interruption`, undo }
-    : { detail: `${app} is still running ${now}`, undo: null }
+  const currentCommit = versions.find(({ image }) => image === service.image)?.commit ?? 'another version'
+  return commit.startsWith(currentCommit)
+    ? { detail: `${app} was updated to commit ${currentCommit} despite the interruption`, undo }
+    : { detail: `${app} is still running ${currentCommit}`, undo: null }
 }
 
 function describeNodeState({ hostname, availability, state }: SwarmNode): string {
@@ -123,30 +128,30 @@ export interface InterruptedDeps {
  * @returns a function that stops watching
  */
 export function reportInterrupted({ unfinished, clusters, operations }: InterruptedDeps): () => void {
-  const open = new Map(unfinished.map((each) => [each.operation.id, each]))
+  const pendingOperations = new Map(unfinished.map((each) => [each.operation.id, each]))
   /** The undo action shown to the user, by operation id. */
-  const listed = new Map<string, Operation['undo']>()
-  if (open.size === 0) return () => {}
+  const offeredUndos = new Map<string, Operation['undo']>()
+  if (pendingOperations.size === 0) return () => {}
   /** A node that was promoted again may still be drained, which needs a second undo. */
   const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
-    listed.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
+    offeredUndos.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
   /** Undo becomes available when a node that was down is up again. */
-  const isBackUp = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
-    listed.get(id) === null && undo !== null
+  const hasNodeRecovered = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
+    offeredUndos.get(id) === null && undo !== null
   const check = (): void => {
-    for (const [id, each] of open) {
+    for (const [id, each] of pendingOperations) {
       const effect = getRemainingEffect(each.operation, clusters.snapshot(each.operation.connectionId))
       if (effect === 'unknown') continue
       if (effect === 'nothing') {
-        open.delete(id)
+        pendingOperations.delete(id)
         operations.clear([id])
-      } else if (!listed.has(id) || isPartlyUndone(id, effect) || isBackUp(id, effect)) {
-        listed.set(id, effect.undo)
+      } else if (!offeredUndos.has(id) || isPartlyUndone(id, effect) || hasNodeRecovered(id, effect)) {
+        offeredUndos.set(id, effect.undo)
         operations.addFinished(toInterruptedOperation(each, effect, new Date().toISOString()))
-        if (!emptiesNode(each.operation)) open.delete(id)
+        if (!emptiesNode(each.operation)) pendingOperations.delete(id)
       }
     }
-    if (open.size === 0) stop()
+    if (pendingOperations.size === 0) stop()
   }
   const stop = clusters.onChange(check)
   check()

@@ -24,12 +24,12 @@ export function describeInterruptedRecovery({
   action,
   steps,
 }: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
-  const forcing = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
-  const name = parseOnlyManagerTitle(forcing?.title ?? '')
-  if (forcing === undefined || name === null) return { detail: 'No step had started', log: [] }
+  const forceNewStep = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
+  const name = parseOnlyManagerTitle(forceNewStep?.title ?? '')
+  if (forceNewStep === undefined || name === null) return { detail: 'No step had started', log: [] }
   const folder = steps.map((step) => parseReplacedFolder(step.detail)).find((found) => found !== null) ?? null
-  if (forcing.state === 'done') return { detail: `${name} is the leader`, log: [] }
-  if (forcing.state === 'waiting' || forcing.detail === 'Not begun') {
+  if (forceNewStep.state === 'done') return { detail: `${name} is the leader`, log: [] }
+  if (forceNewStep.state === 'waiting' || forceNewStep.detail === 'Not begun') {
     const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
     // A swarm's only manager elects itself, and the node does not roll back once it is the leader.
@@ -43,8 +43,8 @@ export function describeInterruptedRecovery({
   }
   const detail = `It is not known whether ${name} is the leader`
   // Docker was started outside any swarm, so the cluster page cannot offer a recovery.
-  const isOutside = steps.some((step) => step.detail === outsideSwarmDetail)
-  const continueHint = isOutside
+  const isOutsideSwarm = steps.some((step) => step.detail === outsideSwarmDetail)
+  const continueHint = isOutsideSwarm
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
     : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`
   if (action.kind !== 'swarm.restore') {
@@ -67,16 +67,16 @@ export function describeInterruptedRecovery({
 function getRollbackCommands(folder: string | null): string[] {
   if (folder === null) return ['docker swarm leave --force']
   const previous = basename(folder)
-  const aside = previous.replace('before-restore', 'restored')
-  const moving = [
+  const restoredFolder = previous.replace('before-restore', 'restored')
+  const moveCommands = [
     ['cd', dirname(folder)],
     ['test', '-d', previous],
-    ['mv', 'swarm', aside],
+    ['mv', 'swarm', restoredFolder],
     ['mv', previous, 'swarm'],
   ]
   return [
     `sudo ${serviceCommand(defaultService, 'stop')}`,
-    shellLine(['sudo', 'sh', '-c', moving.map((args) => shellLine(args)).join(' && ')]),
+    shellLine(['sudo', 'sh', '-c', moveCommands.map((args) => shellLine(args)).join(' && ')]),
     `sudo ${serviceCommand(defaultService, 'start')}`,
   ]
 }

@@ -76,14 +76,14 @@ export class OperationList implements Listed {
     if (entry === undefined || entry.operation.state !== 'running') return
     const before = entry.operation
     const ended = state !== 'running'
-    const same =
+    const isUnchanged =
       !ended &&
       (steps === undefined || isDeepStrictEqual(steps, before.steps)) &&
       log.length === 0 &&
       detail === before.detail &&
       progress?.done === before.progress?.done &&
       progress?.total === before.progress?.total
-    if (same) return
+    if (isUnchanged) return
     const at = new Date().toISOString()
     entry.operation = {
       ...before,

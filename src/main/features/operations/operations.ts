@@ -17,7 +17,7 @@ import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { FollowStatus } from '../../core/actions/follower.ts'
-import type { ActionRegistry } from './registry.ts'
+import type { ActionRegistry } from './actionRegistry.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
 import type { DataGuard } from './dataGuard.ts'
@@ -97,18 +97,18 @@ export class Operations {
     const { clusters, tools, log, work } = this.#deps
     const { name, readOnly } = clusters.connection(connectionId)
     const record = (
-      about: Action,
+      auditedAction: Action,
       outcome: 'running' | 'refused',
       detail: string,
-      commands: readonly string[] = commandLine(maskForAudit(about)),
+      commands: readonly string[] = commandLine(maskForAudit(auditedAction)),
     ): number => {
-      const description = getActionLabels(about)
+      const description = getActionLabels(auditedAction)
       return this.#deps.audit.add({
         connectionId,
         connectionName: name,
         who: caller.user,
         via: caller.via,
-        what: about.kind,
+        what: auditedAction.kind,
         target: description.target.name,
         text: description.clause,
         command: commands.join('\n') || null,
@@ -118,7 +118,7 @@ export class Operations {
     }
     // Closing a page must not cancel a change that was sent. Only the timeout or shutdown does.
     const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(ACCEPT_TIMEOUT_MS)])
-    const scaled = new ScaledServices()
+    const scaledServices = new ScaledServices()
     let accepted: AcceptedAction
     try {
       // A move is allowed on a read-only connection, because it changes only the always-on host.
@@ -129,10 +129,10 @@ export class Operations {
         clusters.engine(connectionId, connecting),
       )
       work.signal.throwIfAborted()
-      const available = tools({ id: connectionId, name }, caller)
+      const actionTools = tools({ id: connectionId, name }, caller)
       accepted = await this.#deps.guard.run(action, {
         engine,
-        tools: { ...available, replicaJournal: scaled.recording(available.replicaJournal) },
+        tools: { ...actionTools, replicaJournal: scaledServices.recording(actionTools.replicaJournal) },
         signal,
       })
     } catch (error) {
@@ -144,7 +144,7 @@ export class Operations {
     log('info', 'An action was accepted', { what: action.kind, connectionId })
     const operation = createOperation(connectionId, accepted)
     this.#clearInterrupted(operation)
-    const following = this.#list.add(operation, (now) => {
+    const followSignal = this.#list.add(operation, (now) => {
       const { id, state, detail } = now
       // At shutdown, the journal entry stays until the cleanup is verified.
       if (!work.signal.aborted && !this.#closing.signal.aborted)
@@ -166,16 +166,22 @@ export class Operations {
       const { follow: steps } = accepted
       const writeJournal = (): void =>
         void this.#tryWrite(() =>
-          this.#deps.unfinished.note(this.get(operation.id), caller.user, lastingLeftovers(accepted)),
+          this.#deps.unfinished.note(this.get(operation.id), caller.user, getUnrevertableChanges(accepted)),
         )
       writeJournal()
-      this.#active.set(id, { ...accepted, scaled, auditId, clusterName: name, user: caller.user })
+      this.#active.set(id, {
+        ...accepted,
+        scaled: scaledServices,
+        auditId,
+        clusterName: name,
+        user: caller.user,
+      })
       void work.track({ title, clusterName: name }, async () => {
-        await this.#runSteps(id, connectionId, accepted, steps, { signal: following, note: writeJournal })
+        await this.#runSteps(id, connectionId, accepted, steps, { signal: followSignal, note: writeJournal })
         await this.#afterSteps(id, connectionId)
       })
     } else if (accepted.follow.kind !== 'nothing') {
-      void this.#follow(operation.id, connectionId, accepted, accepted.follow, following)
+      void this.#follow(operation.id, connectionId, accepted, accepted.follow, followSignal)
     }
     return this.get(operation.id)
   }
@@ -193,8 +199,11 @@ export class Operations {
     return this.#list
       .all()
       .some(
-        ({ state, connectionId: on, target }) =>
-          state === 'running' && on === connectionId && target.kind === 'service' && target.name === service,
+        ({ state, connectionId: operationConnectionId, target }) =>
+          state === 'running' &&
+          operationConnectionId === connectionId &&
+          target.kind === 'service' &&
+          target.name === service,
       )
   }
 
@@ -288,9 +297,9 @@ export class Operations {
         const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
         const detail =
           next === null ? status.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
-        const seen = next === null ? status : { ...status, detail, log: [detail] }
-        if (seen.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, seen)
+        const reportedStatus = next === null ? status : { ...status, detail, log: [detail] }
+        if (reportedStatus.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#update(id, connectionId, reportedStatus)
       }
       this.#refresh(connectionId, accepted)
     } catch (error) {
@@ -325,13 +334,16 @@ export class Operations {
       state: () => clusters.get(connectionId).feed.state,
     }
     try {
-      let at = ''
+      let journaledState = ''
       for await (const status of run(clusterAccess, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#update(id, connectionId, status)
-        const now = [...status.steps.map((step) => step.state), ...(lastingLeftovers(accepted) ?? [])].join()
-        if (now !== at && status.state === 'running' && !signal.aborted) writeJournal()
-        at = now
+        const now = [
+          ...status.steps.map((step) => step.state),
+          ...(getUnrevertableChanges(accepted) ?? []),
+        ].join()
+        if (now !== journaledState && status.state === 'running' && !signal.aborted) writeJournal()
+        journaledState = now
       }
       const { state, progress } = this.#list.get(id)
       if (state === 'running') {
@@ -398,9 +410,9 @@ export class Operations {
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()
     const later = all.slice(all.findIndex((each) => each.id === id) + 1)
-    const isSame = ({ target: other }: Operation): boolean =>
+    const hasSameTarget = ({ target: other }: Operation): boolean =>
       other.id === target.id || (other.kind === 'stack' && target.name.startsWith(`${other.name}_`))
-    return later.find((each) => each.connectionId === connectionId && isSame(each)) ?? null
+    return later.find((each) => each.connectionId === connectionId && hasSameTarget(each)) ?? null
   }
 
   /** A new action on the same target replaces any interrupted operation on it. */
@@ -462,6 +474,6 @@ export class Operations {
 }
 
 /** Returns the changes that the next start cannot revert automatically. Only backup restores have any. */
-function lastingLeftovers({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
+function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

@@ -6,7 +6,7 @@ import { formatList } from '../../core/actions/consequence.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 
-const deploys: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
+const DEPLOY_ACTIONS: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'service.create',
   'service.edit',
   'stack.deploy',
@@ -20,21 +20,23 @@ export function describePublishedUrls(
   { action, target }: Pick<Operation, 'action' | 'target'>,
   state: ClusterState,
 ): string | null {
-  if (!deploys.has(action.kind)) return null
+  if (!DEPLOY_ACTIONS.has(action.kind)) return null
   const deployed = [...state.services.values()].filter(({ id, name, stack }) =>
     target.kind === 'stack' ? stack === target.name : id === target.id || name === target.name,
   )
-  const lacking = new Set(findNodesWithoutMesh(state))
+  const nodesWithoutMesh = new Set(findNodesWithoutMesh(state))
   const nodes = [...state.nodes.values()]
-  const meshed = nodes.filter(({ hostname }) => !lacking.has(hostname))
+  const meshNodes = nodes.filter(({ hostname }) => !nodesWithoutMesh.has(hostname))
   const urls = deployed.flatMap(({ id, name, ports }) => {
     const running = [...state.tasks.values()].filter(
       (task) => task.serviceId === id && task.phase === 'running',
     )
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     return ports.flatMap((port) => {
-      const at = portAddress(port, port.mode === 'host' ? nodes : meshed, runsOn)
-      return at === null ? [] : `${at.url} (${deployed.length === 1 ? '' : `${name}, `}${at.node})`
+      const address = portAddress(port, port.mode === 'host' ? nodes : meshNodes, runsOn)
+      return address === null
+        ? []
+        : `${address.url} (${deployed.length === 1 ? '' : `${name}, `}${address.node})`
     })
   })
   return urls.length === 0 ? null : `Open ${formatList(urls, MAX_URLS)}`

@@ -90,7 +90,7 @@ async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal
 
 /** One sentence for each temporary change that is still in place, with the command that fixes it. */
 export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Operation): string[] {
-  const known = [
+  const descriptions = [
     ...[...scaled.pending.values()].map(
       ({ name, from, to }) =>
         `${name} may still be scaled to ${to}; to fix it, run: ${docker('service', 'scale', `${name}=${from}`)}`,
@@ -101,7 +101,7 @@ export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Ope
     ),
     ...(leftovers?.() ?? []),
   ]
-  if (known.length > 0 || operation.state !== 'running') return known
+  if (descriptions.length > 0 || operation.state !== 'running') return descriptions
   const step = operation.steps.find(({ state }) => state === 'running')
   const { kind } = operation.target
   const check = kind === 'node' || kind === 'cluster' ? docker('node', 'ls') : docker('service', 'ls')

@@ -30,11 +30,11 @@ export function restoreReplicas({
   let pending: readonly AbandonedReplicaChange[] = store.abandoned()
   if (pending.length === 0) return () => {}
   const check = (): void => {
-    const seen = pending.filter(({ connectionId, id }) => replicasOf(connectionId, id) !== null)
-    if (seen.length === 0) return
-    pending = pending.filter((each) => !seen.includes(each))
+    const readyToRestore = pending.filter(({ connectionId, id }) => replicasOf(connectionId, id) !== null)
+    if (readyToRestore.length === 0) return
+    pending = pending.filter((each) => !readyToRestore.includes(each))
     if (pending.length === 0) stop()
-    for (const each of seen) void restore(each)
+    for (const each of readyToRestore) void restore(each)
   }
   const stop = clusters.onChange(check)
   check()

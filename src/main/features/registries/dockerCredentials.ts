@@ -70,7 +70,7 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
     list: async () => {
       const config = (await readConfig(path)) ?? {}
       const { credHelpers, credsStore } = config
-      const [single, all] = await Promise.all([
+      const [perRegistryEntries, all] = await Promise.all([
         Promise.all(
           Object.entries(credHelpers ?? {}).map(([key, helper]) =>
             listRegistryHelperEntry(key, helper, deps),
@@ -80,7 +80,7 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
       ])
       const found = new Map<string, DockerCredentialEntry>()
       const fromEnv = envConfig === null ? [] : listFileEntries(envConfig, variable)
-      for (const each of [...fromEnv, ...single.flat(), ...all])
+      for (const each of [...fromEnv, ...perRegistryEntries.flat(), ...all])
         if (!found.has(each.server)) found.set(each.server, each)
       return [...found.values()].sort((a, b) => a.server.localeCompare(b.server, 'en'))
     },

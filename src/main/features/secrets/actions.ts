@@ -1,5 +1,5 @@
 import { commandLine } from '../../../shared/actions/index.ts'
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { specFacts, getSpec } from '../services/index.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'

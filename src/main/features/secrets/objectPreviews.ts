@@ -7,7 +7,7 @@ import {
   pluralize,
   formatList,
 } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { CreateObjectAction } from './createObject.ts'
 import { nameTakenError } from './rawObject.ts'
 import { assertUnused } from './removeObjects.ts'

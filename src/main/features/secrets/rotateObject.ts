@@ -43,11 +43,11 @@ export async function rotateObject(
   const plan = planRotation(action, await listObjects(engine, kind, signal))
   const { from, to, existing, affected, pruned } = plan
   const id = existing?.id ?? (await createVersion(engine, action, plan, signal))
-  const moved = new Set<string>()
+  const updatedServiceIds = new Set<string>()
   const oldIds = new Set([...plan.kept, ...pruned].map((each) => each.id))
   const move: VersionChange = { kind, oldIds, to: { id, name: to } }
   const steps = [
-    ...affected.map((service) => moveServiceStep(move, service, () => moved.add(service.id))),
+    ...affected.map((service) => moveServiceStep(move, service, () => updatedServiceIds.add(service.id))),
     ...pruned.map((object) => pruneStep(plan, object)),
   ]
   const name = from.name
@@ -56,7 +56,7 @@ export async function rotateObject(
     target: { kind, id, name: to },
     follow: {
       kind: 'steps',
-      run: (tools, stop) => runSteps(steps, createSummary(plan, moved), tools, stop),
+      run: (tools, stop) => runSteps(steps, createSummary(plan, updatedServiceIds), tools, stop),
     },
     warnings: [],
     undo: undoOf(plan),
@@ -87,16 +87,16 @@ function createVersion(
   )
 }
 
-function createSummary({ to, affected }: RotationPlan, moved: ReadonlySet<string>) {
+function createSummary({ to, affected }: RotationPlan, updatedServiceIds: ReadonlySet<string>) {
   return {
     done: () =>
-      moved.size === 0
+      updatedServiceIds.size === 0
         ? `${to} is ready; no service uses it yet`
-        : `${pluralize(moved.size, 'service')} ${moved.size === 1 ? 'uses' : 'use'} ${to}`,
+        : `${pluralize(updatedServiceIds.size, 'service')} ${updatedServiceIds.size === 1 ? 'uses' : 'use'} ${to}`,
     describeState: () => {
-      const movedNames = affected.filter(({ id }) => moved.has(id)).map(({ name }) => name)
+      const movedNames = affected.filter(({ id }) => updatedServiceIds.has(id)).map(({ name }) => name)
       const remaining = affected
-        .filter(({ id }) => !moved.has(id))
+        .filter(({ id }) => !updatedServiceIds.has(id))
         .map(({ name, uses }) =>
           uses.length === 0
             ? `${name} (paused)`
@@ -138,13 +138,17 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
 function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
   const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
-  const [before] = previousNames
-  if (previousNames.length !== 1 || before === undefined || !kept.some(({ name }) => name === before))
+  const [previousName] = previousNames
+  if (
+    previousNames.length !== 1 ||
+    previousName === undefined ||
+    !kept.some(({ name }) => name === previousName)
+  )
     return null
-  const back = { data: { from: 'version' as const, name: before }, keep: 50 }
+  const undoFields = { data: { from: 'version' as const, name: previousName }, keep: 50 }
   return kind === 'secret'
-    ? { kind: 'secret.rotate', secret: to, ...back }
-    : { kind: 'config.rotate', config: to, ...back }
+    ? { kind: 'secret.rotate', secret: to, ...undoFields }
+    : { kind: 'config.rotate', config: to, ...undoFields }
 }
 
 // Each step updates one service and waits until its tasks use the new version. If someone else changes the

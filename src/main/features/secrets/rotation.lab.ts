@@ -11,7 +11,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../testing/lab/raftApp.ts'
+} from '../../../testing/lab/labInstance.ts'
 
 const text = (value: string) => ({ from: 'text', text: value }) as const
 const version = (name: string) => ({ from: 'version', name }) as const

@@ -1,5 +1,5 @@
 // Plans a rotation: the name of the new version, the services to update, and the versions to keep or remove.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/swarmObject.ts'
@@ -63,8 +63,8 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
       hint: 'Rotate it in the plugin’s backend, then restart the services.',
     })
   }
-  const family = all.filter(({ base }) => base === from.base)
-  const existing = action.data.from === 'version' ? find(kind, family, action.data.name) : null
+  const sameBaseObjects = all.filter(({ base }) => base === from.base)
+  const existing = action.data.from === 'version' ? find(kind, sameBaseObjects, action.data.name) : null
   const to =
     existing?.name ??
     nextVersionName(
@@ -79,16 +79,16 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   }
   // Versions in use sort first because they are the rollback target, even if a newer unused version exists.
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
-  const rest = family.filter(({ name }) => name !== to)
+  const rest = sameBaseObjects.filter(({ name }) => name !== to)
   const others = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))
   const affected = findAffectedServices(others, existing)
-  const moving = new Set(affected.map(({ name }) => name))
+  const affectedNames = new Set(affected.map(({ name }) => name))
   // Keep old versions that a service outside this rotation still needs for a rollback.
   const pruned = others
     .slice(action.keep)
-    .filter((each) => hasSameOrigin(each) && each.rollbacks.every((name) => moving.has(name)))
+    .filter((each) => hasSameOrigin(each) && each.rollbacks.every((name) => affectedNames.has(name)))
   return {
     kind,
     from,

@@ -3,7 +3,7 @@ import { isJob, type Service } from '../../../shared/model/service.ts'
 import { pathInContainer } from '../../../shared/model/swarmObject.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 
 export interface RotationContext {

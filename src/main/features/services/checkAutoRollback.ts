@@ -2,7 +2,7 @@
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ServiceContext } from './serviceContext.ts'
-import { specFacts } from './specFacts.ts'
+import { specFacts } from './specSummary.ts'
 
 const SECOND_NS = 1e9
 /** Most programs that fail after startup do so within this time. */
@@ -22,8 +22,8 @@ export function checkAutoRollback({
       ? 0
       : numberOf(getPath(check, 'StartPeriod')) +
         (numberOf(getPath(check, 'Interval')) || 30 * SECOND_NS) * (numberOf(getPath(check, 'Retries')) || 3)
-  const needed = Math.max(MIN_MONITOR_NS, unhealthyAfterNs)
-  if (onFailure === 'rollback' && monitorNs >= needed) return []
+  const requiredMonitorNs = Math.max(MIN_MONITOR_NS, unhealthyAfterNs)
+  if (onFailure === 'rollback' && monitorNs >= requiredMonitorNs) return []
   const to = Math.max(DEFAULT_MONITOR_NS, monitorNs, Math.ceil(unhealthyAfterNs / SECOND_NS + 10) * SECOND_NS)
   return [
     {

@@ -11,7 +11,7 @@ import { getServiceData, mountsRecord, type Mounts } from '../../core/state/reco
 import type { SpecChange } from '../../core/actions/tools.ts'
 import type { DataLocation } from './dataLocation.ts'
 import { findEligibleNodes } from './placementChecks.ts'
-import { specFacts } from './specFacts.ts'
+import { specFacts } from './specSummary.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -40,7 +40,10 @@ const addressOf = (mount: Mounts[number]): string | null =>
   shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
 /** Finds mount paths at which a volume in use would be replaced by a different source. */
-export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataLocation): DataRisk[] {
+export function findVolumeSwapRisks(
+  { name, before, after }: SpecChange,
+  { mounts }: DataLocation,
+): DataRisk[] {
   const [current, wanted] = [mountsOf(before), mountsOf(after)]
   return writableVolumes(mounts).flatMap((used) => {
     const next = mountAt(wanted, used.Target)
@@ -61,17 +64,17 @@ export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataL
 }
 
 /** Writable volumes on a node's own disk that the service mounts both before and after the change. */
-export function localData({ before, after }: SpecChange, { mounts }: DataLocation): string[] {
-  const kept = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
+export function findLocalVolumes({ before, after }: SpecChange, { mounts }: DataLocation): string[] {
+  const remainingVolumes = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
   const used = writableVolumes(mounts.length > 0 ? mounts : mountsOf(before))
-  return [...new Set(getServiceData(used).localVolumes)].filter((volume) => kept.has(volume))
+  return [...new Set(getServiceData(used).localVolumes)].filter((volume) => remainingVolumes.has(volume))
 }
 
 /**
  * Returns a risk if the change could move the service away from its local volumes, or null.
  * @param nodes the nodes as they will be after the change
  */
-export function findMove(
+export function findNodeMoveRisk(
   change: SpecChange,
   location: DataLocation,
   volumes: readonly string[],
@@ -91,18 +94,18 @@ export function findMove(
   const data = (ids: readonly string[]): string =>
     `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} on ${nodeNames(ids, nodes)}`
 
-  const lost = location.nodes.flatMap((id) => {
-    const reason = whyUnusable(nodes.get(id), change, eligible, location.nodes.length)
+  const unusableNodes = location.nodes.flatMap((id) => {
+    const reason = getUnusableReason(nodes.get(id), change, eligible, location.nodes.length)
     return reason === null ? [] : [{ id, reason }]
   })
   // If the constraints change, include unavailable nodes: they can receive the task once they are back.
   const targets = changesConstraints(change)
     ? all.filter((node) => meetsConstraints(node, constraints)).map(({ id }) => id)
     : eligible
-  const [first] = lost
-  if (first !== undefined && targets.some((id) => !lost.some((each) => each.id === id))) {
+  const [first] = unusableNodes
+  if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
     return risk(
-      `${name} would start on another node, without ${data(lost.map(({ id }) => id))}.`,
+      `${name} would start on another node, without ${data(unusableNodes.map(({ id }) => id))}.`,
       `${first.reason}. A local volume does not move with a task, so it starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a share.`,
     )
   }
@@ -125,7 +128,7 @@ export function findMove(
   }
 }
 
-function whyUnusable(
+function getUnusableReason(
   node: SwarmNode | undefined,
   change: SpecChange,
   eligible: readonly string[],
@@ -165,13 +168,13 @@ export function dataLeftBehindError(
   runsOn: readonly string[],
   nodes: Nodes,
 ): AppError {
-  const home = dataNodes.length === 1 ? nodes.get(dataNodes[0] ?? '') : undefined
+  const dataNode = dataNodes.length === 1 ? nodes.get(dataNodes[0] ?? '') : undefined
   return new AppError(
     'data.leftBehind',
     `${service} now runs on ${nodeNames(runsOn, nodes)} with an empty or old volume. Its data is still on ${nodeNames(dataNodes, nodes)}.`,
     {
-      ...(home && {
-        hint: `To move the service back to its data, add the constraint ${constraintFor(home, nodes)}.`,
+      ...(dataNode && {
+        hint: `To move the service back to its data, add the constraint ${constraintFor(dataNode, nodes)}.`,
       }),
       details: { service, dataNodes, runsOn },
     },

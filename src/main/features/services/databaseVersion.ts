@@ -43,8 +43,8 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
 /** Throws `input.invalid` if a rollback would switch a database to another version's volume. */
 export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
   const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
-  const isOtherData = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
-  if (engineOf(current) !== undefined && isOtherData)
+  const switchesVolume = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
+  if (engineOf(current) !== undefined && switchesVolume)
     throw new AppError(
       'input.invalid',
       `A rollback would give ${current.Name} the data of another version.`,
@@ -72,7 +72,7 @@ const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtensi
 /** For MySQL, MariaDB and MongoDB, the second number is part of the major version: 8.0 to 8.4 migrates data. */
 const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
 const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
-const BY_KIND = {
+const VERSIONING_BY_KIND = {
   postgres: POSTGRES,
   mysql: MYSQL,
   mariadb: MARIADB,
@@ -81,7 +81,7 @@ const BY_KIND = {
 } as const satisfies Record<string, Versioning>
 
 /** Versioning rules by image path, for databases that `databaseKindOf` misses or that use a different scheme. */
-const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
+const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
   [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
   [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],
   [/\/citus$/, { ...POSTGRES_EXTENSION, example: 'VERSION-pg17' }],
@@ -100,15 +100,18 @@ const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
 function findVersioning(spec: RawSpec, image: string): Versioning | null {
   const path = `/${parseImage(image).path}`
   const kind = engineOf(spec) ?? databaseKindOf(image, labels.parse(spec['Labels']))
-  return BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ?? (kind === null ? null : BY_KIND[kind])
+  return (
+    VERSIONING_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ??
+    (kind === null ? null : VERSIONING_BY_KIND[kind])
+  )
 }
 
 /** Null if the tag can point to more than one major version, as `latest`, `lts` and `mariadb:11` do. */
 function readMajor(versioning: Versioning, image: string): string | null {
   const tag = parseImage(image).tag ?? ''
-  const leading = /^(?:(?:latest-)?v)?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
+  const leadingVersion = /^(?:(?:latest-)?v)?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
-  const numbers = (suffix ?? (versioning.isExtension ? undefined : leading))?.split('.') ?? []
+  const numbers = (suffix ?? (versioning.isExtension ? undefined : leadingVersion))?.split('.') ?? []
   const first = Number(numbers[0])
   // A number below 9 is not a PostgreSQL version, but the version of a product built on it.
   if (versioning.isPostgres && first < 9) return null
@@ -143,10 +146,10 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
         details,
       },
     )
-  const floating = withoutDigest(from === null ? current : image)
+  const floatingImage = withoutDigest(from === null ? current : image)
   return new AppError(
     'input.invalid',
-    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${exampleImage(floating, versioning)}.`,
+    `${before.Name} was not updated: ${floatingImage} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${exampleImage(floatingImage, versioning)}.`,
     {
       hint: 'Check which version the database runs, then change the service to the tag of that version yourself.',
       details,

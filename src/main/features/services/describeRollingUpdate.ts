@@ -5,7 +5,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
-import type { ChangePolicy } from './specFacts.ts'
+import type { ChangePolicy } from './specSummary.ts'
 
 export function describeRollingUpdate(context: ServiceContext, policy: ChangePolicy): Consequence[] {
   const { service, tasks } = context

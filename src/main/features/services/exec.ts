@@ -8,7 +8,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import type { AcceptedAction, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { runCommand, type CommandEnd } from '../terminals/index.ts'
 import { loadServiceContext, type ServiceContext } from './serviceContext.ts'
@@ -90,9 +90,9 @@ async function firstReachable(
     on.slice(0, 1),
   )
   for (const target of onePerNode.slice(0, MAX_NODES_TRIED)) {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
     try {
-      await (await tools.nodeHost(target.nodeId, limit)).engine(limit)
+      await (await tools.nodeHost(target.nodeId, deadline)).engine(deadline)
       return target
     } catch (error) {
       signal.throwIfAborted()
@@ -225,7 +225,7 @@ async function* runInTargets(
     const running = runCommand(
       {
         ...action,
-        getHost: (limit) => tools.nodeHost(target.nodeId, limit),
+        getHost: (deadline) => tools.nodeHost(target.nodeId, deadline),
         container: target.container,
         timeoutMs: action.timeoutSeconds * 1000,
         onOutput: (bytes) => tail.add(bytes),
@@ -288,16 +288,16 @@ async function startExec(
     })
   const targets = action.tasks === 'all' ? running : [await firstReachable(running, tools, signal)]
   const mayBeRunning = new Set<Target>()
-  const named = { ...action, service: name }
+  const resolvedAction = { ...action, service: name }
   return {
     target: { kind: 'service', id, name },
     follow: {
       kind: 'steps',
-      run: (_, until) => runInTargets(named, targets, { tools, mayBeRunning }, until),
+      run: (_, until) => runInTargets(resolvedAction, targets, { tools, mayBeRunning }, until),
     },
     warnings: [],
     undo: null,
-    action: named,
+    action: resolvedAction,
     commands: dockerCommands({ ...action, command: HIDDEN_COMMAND }, targets),
     leftovers: () =>
       [...mayBeRunning].map(

@@ -3,7 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
 import { isNewerVersion } from '../../core/images/newestVersion.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
@@ -81,7 +81,7 @@ export async function findReasonToSkip(
   const current = imageOf(service.Spec)
   const normalized = normalizeService(service)
   const state = service.UpdateStatus?.State ?? ''
-  const isExcepted = action.except?.some((entry) => matches(entry, image)) === true
+  const isExcluded = action.except?.some((entry) => matches(entry, image)) === true
   if (failure !== undefined)
     throw new AppError(
       'image.unresolved',
@@ -94,7 +94,7 @@ export async function findReasonToSkip(
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
     // Docker also pauses an update when a one-off task exits normally. Do not report that as a failure.
-    if (state === 'paused' && (isExcepted || normalized.restart === 'any'))
+    if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',
         `The update of ${name} to ${describeImage(image)} is still paused.`,
@@ -125,8 +125,8 @@ export async function findReasonToSkip(
   // Skip the previous image unless this rule replaced it. In that case, the publisher reverted the tag.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
-  if (isExcepted || hasFailed || wasReplaced) {
-    if (!isExcepted) context.tools.imageRule?.remember(action.service, { rejected: image })
+  if (isExcluded || hasFailed || wasReplaced) {
+    if (!isExcluded) context.tools.imageRule?.remember(action.service, { rejected: image })
     const reason = `${name} keeps its image: ${describeImage(image)} failed or was rolled back before`
     if (action.newest !== undefined || tagOf(image) === tagOf(current)) return reason
     throw new AppError('operation.failed', `${reason}.`, {

@@ -10,7 +10,7 @@ export {
   readNodes,
   type AssessedAction,
   type AssessmentContext,
-} from './assessChanges.ts'
+} from './assessSpecChanges.ts'
 export {
   assessData,
   dataSettings,
@@ -18,14 +18,14 @@ export {
   type Assessment,
   type AssessmentDeps,
   type LastLocation,
-} from './assessData.ts'
+} from './assessDataRisks.ts'
 export { dataAtRiskError } from './dataAtRiskError.ts'
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
 export { changeService, isOutOfSequence, staleValueError, type SpecChange } from './changeService.ts'
-export { createService, draftToSpec, checkPortConflicts } from './create.ts'
+export { createService, draftToSpec, checkPortConflicts } from './createService.ts'
 export { locateData, readMountedTasks } from './dataLocation.ts'
 export {
-  findMove,
+  findNodeMoveRisk,
   dataLeftBehindError,
   mountsOf,
   nodeNames,
@@ -34,7 +34,7 @@ export {
   writableVolumes,
 } from './dataRisk.ts'
 export { checkFloatingDatabase, checkMajorVersion } from './databaseVersion.ts'
-export { applyEdits } from './edit.ts'
+export { applyEdits } from './editService.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
 export { findUnschedulable, findBlockedStartFirst, findEligibleNodes } from './placementChecks.ts'
 export {
@@ -44,15 +44,15 @@ export {
   publishedPorts,
   type PublishedPort,
 } from './portConflicts.ts'
-export { refuseFloatingDatabases } from './floatingDatabases.ts'
-export { prepareImage } from './image.ts'
+export { refuseFloatingDatabases } from './databaseTagGuard.ts'
+export { prepareImage } from './changeImage.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 export { specForRestart } from './restart.ts'
 export { estimateCapacity, type CapacityEstimate } from './estimateCapacity.ts'
 export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './serviceContext.ts'
 export { MASKED_VALUE, serviceFields, type FieldValue, type Fields } from './serviceFields.ts'
-export { specFacts, getSpec, type SpecFacts } from './specFacts.ts'
-export { loadSpecNames } from './specNames.ts'
+export { specFacts, getSpec, type SpecFacts } from './specSummary.ts'
+export { loadSpecNames } from './referenceResolver.ts'
 
 export function createServicesFeature({ clusters }: Core) {
   return { handlers: { services: servicesHandlers(clusters) }, actions: serviceActions }

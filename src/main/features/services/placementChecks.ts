@@ -10,7 +10,7 @@ import {
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { specFacts } from './specFacts.ts'
+import { specFacts } from './specSummary.ts'
 import { publishedPorts } from './portConflicts.ts'
 
 function toPlaceable(name: string, spec: Json, id = name): Placeable {

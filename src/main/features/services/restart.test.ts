@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { isStoppable } from '../backups/backUpVolume.ts'
-import { clientsToStop } from '../databases/clients.ts'
+import { clientsToStop } from '../databases/databaseClients.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService } from '../../../testing/state/samples.ts'
 import { restart } from './restart.ts'

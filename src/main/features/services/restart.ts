@@ -11,16 +11,16 @@ import {
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
-import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
 import { checkFloatingDatabase } from './databaseVersion.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { specFacts } from './specFacts.ts'
+import { specFacts } from './specSummary.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
@@ -37,7 +37,7 @@ export async function restartService(
   const apply = (raw: RawService): RawSpec => {
     if (isUnattended) {
       const service = normalizeService(raw)
-      refuseWithoutTasks(service)
+      assertHasTasksToRun(service)
       const error = checkFloatingDatabase(raw.Spec, service)
       if (error !== null) throw error
     }
@@ -97,7 +97,7 @@ function runOnceCommand(service: Service): string {
   ])
 }
 
-function refuseWithoutTasks(service: Service): void {
+function assertHasTasksToRun(service: Service): void {
   const { name, mode } = service
   const count =
     mode.kind === 'replicated' ? mode.replicas : mode.kind === 'replicated-job' ? mode.total : null

@@ -7,7 +7,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { list, text } from '../../core/docker/fieldSchemas.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
 import { changeService, losesPlacement } from './changeService.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { canonicalizeSpec, type NetworkNames } from './canonicalizeSpec.ts'
 import { assertSafeRollback } from './databaseVersion.ts'
@@ -15,7 +15,7 @@ import { diffFields } from './fieldDiff.ts'
 import { serviceFields } from './serviceFields.ts'
 import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { specFacts, type ChangePolicy } from './specFacts.ts'
+import { specFacts, type ChangePolicy } from './specSummary.ts'
 import { readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export type RollbackAction = ActionOf<'service.rollback'>
@@ -27,18 +27,18 @@ export async function rollbackService(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   // Docker's own rollback could remove Placement, which crashes managers (see changeService.ts).
-  const { Spec: current, PreviousSpec: earlier } = await readService(engine, action.service, signal)
-  const isSafe = !earlier || !losesPlacement(current, earlier)
+  const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
+  const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
   const { before, warnings } = await changeService(
     engine,
     action.service,
     {
-      ...(isSafe ? { query: { rollback: 'previous' } } : {}),
+      ...(canUseNativeRollback ? { query: { rollback: 'previous' } } : {}),
       // Docker uses its stored previous spec. Like the Docker CLI, send the current spec as the body.
       apply: ({ Spec: spec, PreviousSpec: previous }) => {
         if (!previous) throw noPreviousSpecError(spec.Name)
         assertSafeRollback(spec, previous)
-        return isSafe ? spec : previous
+        return canUseNativeRollback ? spec : previous
       },
     },
     signal,
@@ -46,7 +46,7 @@ export async function rollbackService(
   const { Name: name } = before.Spec
   return {
     target: { kind: 'service', id: before.ID, name },
-    follow: { kind: 'serviceConverges', serviceId: before.ID, rollback: isSafe },
+    follow: { kind: 'serviceConverges', serviceId: before.ID, rollback: canUseNativeRollback },
     warnings,
     undo: { kind: 'service.rollback', service: name },
     action: { ...action, service: name },
@@ -113,7 +113,7 @@ export function rollbackPreview(
         diffFields(currentFields, previousFields, undefined).fields.filter(
           (field) => !field.name.startsWith('platforms.'),
         )
-  const stops = replicasOf(previous) === 0 && replicasOf(current) !== 0
+  const scalesToZero = replicasOf(previous) === 0 && replicasOf(current) !== 0
   return {
     title: `Roll ${name} back?`,
     intro: 'Restores the version that Docker saved before the last update.',
@@ -129,7 +129,7 @@ export function rollbackPreview(
               'Edit the service instead of rolling it back.',
             ),
           ]),
-      ...(stops
+      ...(scalesToZero
         ? [
             consequence(
               'bad',
@@ -143,7 +143,7 @@ export function rollbackPreview(
           )),
     ],
     confirm: `Roll ${name} back`,
-    destructive: stops,
+    destructive: scalesToZero,
     typedName: null,
     note: 'To undo, roll back again.',
   }

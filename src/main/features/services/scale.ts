@@ -3,13 +3,13 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { staleValueError } from './changeService.ts'
-import { changeServiceAndFile, previewServiceAndFile } from './changeServiceAndFile.ts'
+import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
 import { estimateCapacity } from './estimateCapacity.ts'
-import { specFacts } from './specFacts.ts'
-import { defineAction } from '../../core/actions/define.ts'
+import { specFacts } from './specSummary.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 
 export type ScaleAction = ActionOf<'service.scale'>
 
@@ -80,10 +80,10 @@ function describeScaleUp(
   function describeCapacity(): Consequence {
     const rules = constraints.length === 0 ? '' : ` (${formatList(constraints)})`
     const wanted = { ...service, constraints: [...constraints], needs }
-    const forecast = Math.min(added, MAX_SIMULATED_TASKS)
+    const simulatedCount = Math.min(added, MAX_SIMULATED_TASKS)
     const { placed, eligible, available, reasons } = estimateCapacity(
       wanted,
-      forecast,
+      simulatedCount,
       nodes,
       services,
       clusterTasks,
@@ -95,7 +95,7 @@ function describeScaleUp(
         `A node must be ready, active and meet the service’s constraints${rules}.`,
       )
     }
-    if (placed < forecast) {
+    if (placed < simulatedCount) {
       return consequence(
         'warn',
         `${pluralize(added - placed, 'task')} cannot be scheduled.`,
@@ -151,7 +151,7 @@ function describeScaleDown(
 
 export const scale = defineAction<'service.scale'>({
   preview: (action, context) =>
-    previewServiceAndFile(
+    previewServiceAndStackFile(
       context,
       action,
       (spec) => applyScale(spec, action),
@@ -159,7 +159,7 @@ export const scale = defineAction<'service.scale'>({
     ),
   run: (action, context) => {
     const { replicas, stackFile } = action
-    return changeServiceAndFile(context, action, {
+    return updateServiceAndStackFile(context, action, {
       apply: (spec) => applyScale(spec, action),
       undo: (before) => {
         const previous = replicasOf(before)

@@ -8,7 +8,7 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import { type RawService, readService } from '../../core/state/read/rawService.ts'
 import { commandLine, type Action } from '../../../shared/actions/index.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 
 export interface ServiceContext {
   readonly service: Service

@@ -38,8 +38,8 @@ const formatCommand: Formatter = (value) => maskSecrets(shellLine(listOf(value).
 const formatList: Formatter = (value) => listOf(value).map(formatPlain).join(', ')
 const formatImage: Formatter = (value) => textOf(value).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, '$1…')
 
-const C = ['TaskTemplate', 'ContainerSpec'] as const
-const T = ['TaskTemplate'] as const
+const CONTAINER_SPEC_PATH = ['TaskTemplate', 'ContainerSpec'] as const
+const TASK_TEMPLATE_PATH = ['TaskTemplate'] as const
 
 const getFormatter = ({ kind }: (typeof settings)[keyof typeof settings]): Formatter =>
   kind === 'words'
@@ -52,49 +52,55 @@ const getFormatter = ({ kind }: (typeof settings)[keyof typeof settings]): Forma
 
 /** Spec path, stack file name and formatter. Individually editable fields come from the settings table. */
 const scalarFields: ReadonlyArray<readonly [readonly string[], string, Formatter]> = [
-  [[...C, 'Image'], 'image', formatImage],
+  [[...CONTAINER_SPEC_PATH, 'Image'], 'image', formatImage],
   [['Mode', 'Replicated', 'Replicas'], 'replicas', formatPlain],
   [['Mode', 'ReplicatedJob', 'MaxConcurrent'], 'replicas', formatPlain],
   [['Mode', 'ReplicatedJob', 'TotalCompletions'], 'total_completions', formatPlain],
   ...Object.values(settings).map((row) => [row.at, row.file, getFormatter(row)] as const),
-  [[...C, 'OpenStdin'], 'stdin_open', formatPlain],
-  [[...C, 'Isolation'], 'isolation', formatPlain],
-  [[...C, 'Groups'], 'group_add', formatList],
-  [[...C, 'Hosts'], 'extra_hosts', formatList],
-  [[...C, 'DNSConfig', 'Search'], 'dns_search', formatList],
-  [[...C, 'DNSConfig', 'Options'], 'dns_opt', formatList],
-  [[...C, 'CapabilityAdd'], 'cap_add', formatList],
-  [[...C, 'CapabilityDrop'], 'cap_drop', formatList],
-  [[...C, 'Healthcheck', 'Test'], 'healthcheck.test', formatCommand],
+  [[...CONTAINER_SPEC_PATH, 'OpenStdin'], 'stdin_open', formatPlain],
+  [[...CONTAINER_SPEC_PATH, 'Isolation'], 'isolation', formatPlain],
+  [[...CONTAINER_SPEC_PATH, 'Groups'], 'group_add', formatList],
+  [[...CONTAINER_SPEC_PATH, 'Hosts'], 'extra_hosts', formatList],
+  [[...CONTAINER_SPEC_PATH, 'DNSConfig', 'Search'], 'dns_search', formatList],
+  [[...CONTAINER_SPEC_PATH, 'DNSConfig', 'Options'], 'dns_opt', formatList],
+  [[...CONTAINER_SPEC_PATH, 'CapabilityAdd'], 'cap_add', formatList],
+  [[...CONTAINER_SPEC_PATH, 'CapabilityDrop'], 'cap_drop', formatList],
+  [[...CONTAINER_SPEC_PATH, 'Healthcheck', 'Test'], 'healthcheck.test', formatCommand],
   [
-    [...C, 'Healthcheck', 'StartInterval'],
+    [...CONTAINER_SPEC_PATH, 'Healthcheck', 'StartInterval'],
     'healthcheck.start_interval',
     (value) => formatDuration(numberOf(value)),
   ],
-  [[...T, 'Placement', 'Constraints'], 'placement.constraints', formatList],
-  [[...T, 'LogDriver', 'Name'], 'logging.driver', formatPlain],
-  [[...T, 'ForceUpdate'], 'force_update', formatPlain],
+  [[...TASK_TEMPLATE_PATH, 'Placement', 'Constraints'], 'placement.constraints', formatList],
+  [[...TASK_TEMPLATE_PATH, 'LogDriver', 'Name'], 'logging.driver', formatPlain],
+  [[...TASK_TEMPLATE_PATH, 'ForceUpdate'], 'force_update', formatPlain],
 ]
 
 /** Maps with user-defined keys. Each key becomes a field. */
 const mapFields: ReadonlyArray<readonly [readonly string[], string]> = [
   [['Labels'], 'deploy.labels'],
-  [[...C, 'Labels'], 'labels'],
-  [[...C, 'Sysctls'], 'sysctls'],
-  [[...T, 'LogDriver', 'Options'], 'logging.options'],
+  [[...CONTAINER_SPEC_PATH, 'Labels'], 'labels'],
+  [[...CONTAINER_SPEC_PATH, 'Sysctls'], 'sysctls'],
+  [[...TASK_TEMPLATE_PATH, 'LogDriver', 'Options'], 'logging.options'],
 ]
 
 /** Lists of named items. Each item becomes a field. */
 const listFields: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly [string, string]]> = [
-  [[...C, 'Mounts'], (item) => [`volumes.${textOf(item['Target'])}`, formatMount(item)]],
-  [[...C, 'Secrets'], (item) => [`secrets.${textOf(item['SecretName'])}`, formatObjectReference(item)]],
-  [[...C, 'Configs'], (item) => [`configs.${textOf(item['ConfigName'])}`, formatObjectReference(item)]],
+  [[...CONTAINER_SPEC_PATH, 'Mounts'], (item) => [`volumes.${textOf(item['Target'])}`, formatMount(item)]],
   [
-    [...C, 'Ulimits'],
+    [...CONTAINER_SPEC_PATH, 'Secrets'],
+    (item) => [`secrets.${textOf(item['SecretName'])}`, formatObjectReference(item)],
+  ],
+  [
+    [...CONTAINER_SPEC_PATH, 'Configs'],
+    (item) => [`configs.${textOf(item['ConfigName'])}`, formatObjectReference(item)],
+  ],
+  [
+    [...CONTAINER_SPEC_PATH, 'Ulimits'],
     (item) => [`ulimits.${textOf(item['Name'])}`, `${numberOf(item['Soft'])}:${numberOf(item['Hard'])}`],
   ],
   [
-    [...T, 'Networks'],
+    [...TASK_TEMPLATE_PATH, 'Networks'],
     (item) => {
       const aliases = listOf(item['Aliases']).map(String)
       return [
@@ -113,11 +119,11 @@ const listFields: ReadonlyArray<readonly [readonly string[], (item: Json) => rea
     },
   ],
   [
-    [...T, 'Placement', 'Platforms'],
+    [...TASK_TEMPLATE_PATH, 'Placement', 'Platforms'],
     (item) => [`platforms.${textOf(item['OS'])}/${textOf(item['Architecture']) || 'arm'}`, 'supported'],
   ],
   [
-    [...T, 'Placement', 'Preferences'],
+    [...TASK_TEMPLATE_PATH, 'Placement', 'Preferences'],
     (item) => [`placement.preferences.${textOf(getPath(item, 'Spread', 'SpreadDescriptor'))}`, 'spread'],
   ],
 ]
@@ -155,7 +161,7 @@ export function serviceFields(spec: Json): Fields {
       )
     }
   }
-  for (const each of listOf(take([...C, 'Env']))) {
+  for (const each of listOf(take([...CONTAINER_SPEC_PATH, 'Env']))) {
     const text = textOf(each)
     const equals = text.indexOf('=')
     const key = equals === -1 ? text : text.slice(0, equals)

@@ -1,7 +1,7 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { defineAction } from '../../core/actions/define.ts'
-import type { SetupTools } from './tools.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import type { SetupTools } from './setupTools.ts'
 
 const addMachines = defineAction<'swarm.addMachines', SetupTools>({
   // The connection's server may not have Docker yet. The run installs it.

@@ -1,12 +1,12 @@
 // Sets up servers and joins them to a swarm.
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
 import type { Core } from '../../core/core.ts'
-import { bindTools } from '../../core/actions/define.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
 import { setupHandlers } from './handlers.ts'
 import { createProbes } from './probe/createProbes.ts'
 import { Setups } from './setups.ts'
 import { setupTable } from './setupTable.ts'
-import type { SetupTools } from './tools.ts'
+import type { SetupTools } from './setupTools.ts'
 import { setupActions } from './actions.ts'
 
 interface SetupFeatureDeps {

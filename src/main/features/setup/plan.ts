@@ -30,11 +30,14 @@ export function planSteps(
     return step.id
   }
   // Fixes run in parallel across servers but in sequence on each one, because package managers would conflict.
-  const prepared = new Map<string, string>()
+  const lastPrepareStepIds = new Map<string, string>()
   for (const { id, machineId, title, commands } of repairs) {
-    const before = prepared.get(machineId)
-    const needs = before === undefined ? [] : [before]
-    prepared.set(machineId, add({ id: `prepare:${id}`, kind: 'prepare', machineId, title, commands, needs }))
+    const previousStepId = lastPrepareStepIds.get(machineId)
+    const needs = previousStepId === undefined ? [] : [previousStepId]
+    lastPrepareStepIds.set(
+      machineId,
+      add({ id: `prepare:${id}`, kind: 'prepare', machineId, title, commands, needs }),
+    )
   }
   const preflightId = add({
     id: 'preflight',
@@ -42,7 +45,7 @@ export function planSteps(
     machineId: null,
     title: 'Check all servers',
     commands: ['docker info', ...(spec.kind === 'join' ? ['docker node ls'] : [])],
-    needs: [...prepared.values()],
+    needs: [...lastPrepareStepIds.values()],
   })
   const swarm =
     first === null
@@ -55,18 +58,18 @@ export function planSteps(
           commands: initCommands(spec, first),
           needs: [preflightId],
         })
-  let before = swarm
+  let previousStepId = swarm
   for (const { id, name } of spec.machines.filter((machine) => without.has(machine.id))) {
-    before = add({
+    previousStepId = add({
       id: `leaveOut:${id}`,
       kind: 'leaveOut',
       machineId: id,
       title: `Continue without ${name}`,
       commands: [shellLine(['docker', 'node', 'rm', '--force', name])],
-      needs: [before],
+      needs: [previousStepId],
     })
   }
-  const cleared = before
+  const swarmReadyStepId = previousStepId
   const join = (machine: MachineSpec, needs: string): string =>
     add({
       id: `join:${machine.id}`,
@@ -76,18 +79,19 @@ export function planSteps(
       commands: joinCommands(machine, first?.address ?? ''),
       needs: [needs],
     })
-  const joined = [cleared]
+  const joinStepIds = [swarmReadyStepId]
   for (const machine of rest.filter(({ role }) => role === 'manager'))
-    joined.push((before = join(machine, before)))
-  for (const machine of rest.filter(({ role }) => role === 'worker')) joined.push(join(machine, cleared))
-  const verified = add({
+    joinStepIds.push((previousStepId = join(machine, previousStepId)))
+  for (const machine of rest.filter(({ role }) => role === 'worker'))
+    joinStepIds.push(join(machine, swarmReadyStepId))
+  const verifyStepId = add({
     id: 'verify',
     kind: 'verify',
     machineId: null,
     title:
       spec.verifyImage === null ? 'Check that all nodes are ready' : 'Test the network between all nodes',
     commands: verifyCommands(spec),
-    needs: joined,
+    needs: joinStepIds,
   })
   if (spec.kind === 'new' && spec.options.autolock) {
     add({
@@ -97,7 +101,7 @@ export function planSteps(
       title: 'Turn autolock on',
       commands: ['docker swarm update --autolock=true'],
       // Must wait until all managers have joined. See run/autolock.ts.
-      needs: [verified],
+      needs: [verifyStepId],
     })
   }
   return steps

@@ -1,5 +1,5 @@
 // Saves the connection for a new swarm, and removes it if the setup is undone.
-import { endpointWithSecrets } from './choiceSecrets.ts'
+import { endpointWithSecrets } from './draftSecrets.ts'
 import type { RunSpec } from './setupDocument.ts'
 import { findUnusedName, type SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'

@@ -8,8 +8,8 @@ import {
 } from '../../../shared/model/setup.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { applyChoicesPatch, type ChoicesPatch } from './choices.ts'
-import { saveSecret, saveSecrets, splitChoices } from './choiceSecrets.ts'
+import { applyChoicesPatch, type ChoicesPatch } from './validateChoices.ts'
+import { saveSecret, saveSecrets, splitChoices } from './draftSecrets.ts'
 import { planSteps } from './plan.ts'
 import { addressesOf, recommendationOf, buildRunSpec, type RunSpecInput } from './runSpec.ts'
 import type { MachineSpec, SetupDocument } from './setupDocument.ts'
@@ -95,8 +95,8 @@ export class SetupSession {
       joinedMachines: this.#joinedMachines(),
     })
     await saveSecrets(this.#deps.secrets, this.state.id, before, { ...split, choices })
-    const kept = new Set(choices.machines.map(({ id }) => id))
-    this.state.write({ choices, ...withoutMachines((id) => !kept.has(id), { scene: spec, begun }) })
+    const remainingIds = new Set(choices.machines.map(({ id }) => id))
+    this.state.write({ choices, ...withoutMachines((id) => !remainingIds.has(id), { scene: spec, begun }) })
     const withNewSecret = new Set(split.secrets.map(({ machineId }) => machineId))
     const endpointIn = ({ machines, shared }: SetupDocument['choices'], id: string): string => {
       const machine = machines.find((each) => each.id === id)

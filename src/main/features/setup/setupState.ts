@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hasInstanceExited } from '../../core/store/processInstance.ts'
-import { secretsOf } from './choiceSecrets.ts'
+import { secretsOf } from './draftSecrets.ts'
 import type { MachineRoute } from './machineHosts.ts'
 import type { SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'

@@ -1,13 +1,13 @@
 // Deploys, restores and removes stacks.
-import { defineAction } from '../../core/actions/define.ts'
-import { deployNewest, deployNewestPreview } from './deployNewest.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import { deployNewest, deployNewestPreview } from './deployLatestCommit.ts'
 import { deployPreview } from './deployPreview.ts'
 import { deployStack } from './deployStack.ts'
 import { removeStack } from './removeStack.ts'
 import { removeStackPreview } from './removeStackPreview.ts'
 import { restorePreview } from './restorePreview.ts'
 import { restoreStack } from './restoreStack.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 const deploy = defineAction<'stack.deploy', StackActionTools>({
   preview: (action, { engine, tools, signal }) =>

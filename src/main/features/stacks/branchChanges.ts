@@ -8,7 +8,7 @@ import { lastReadFromGit, type GitOrigin } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { commitsSince, getLatestCommit, listRecentCommits, type GitDeps } from '../../core/git/cloneGit.ts'
 import { readEarlierCommit, readRepository, type RepositoryStack } from './files/readRepository.ts'
-import { getLastGitRevision } from './planNewest.ts'
+import { getLastGitRevision } from './planLatestCommit.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 export interface BranchComparison {

@@ -5,7 +5,7 @@ import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 /** Errors: `stack.planGone`. */
 export async function deployPreview(

@@ -9,7 +9,7 @@ import { specChanges } from './planServices.ts'
 import { recordDeploy } from './recordDeploy.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { CONNECTION_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
+import { CONNECTION_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { followService, createBatchReader } from '../../core/actions/followService.ts'
 import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import {
@@ -49,7 +49,7 @@ export function runDeploySteps(
   const ids = { secrets: { ...existingIds.secrets }, configs: { ...existingIds.configs } }
   const requests = new RequestLog()
   const results: ServiceResults = new Map()
-  const waits = new Map<string, string>()
+  const waitReasons = new Map<string, string>()
   const sharedRead = createBatchReader()
 
   const removeServiceStep = ({ id, name }: LiveService): Step =>
@@ -107,14 +107,14 @@ export function runDeploySteps(
         if (sent === null) return stoppedBeforeResponse
         const { id, warnings } = sent.value
         // If no credentials are sent, the service keeps its stored credentials unless the registry changed.
-        const keepsOwn = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
-        if (login !== null || !keepsOwn) callbacks.onLogin?.(id, login ?? '')
+        const keepsCurrentCredentials = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
+        if (login !== null || !keepsCurrentCredentials) callbacks.onLogin?.(id, login ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
         const result = yield* watch(
           context,
           stop,
-          withServiceName(name, followService(id, false, { read: sharedRead }), waits),
+          withServiceName(name, followService(id, false, { read: sharedRead }), waitReasons),
         )
         if (result === null) return stoppedAfterAccept
         const { state, detail } = result
@@ -126,9 +126,9 @@ export function runDeploySteps(
     }
   }
 
-  const isFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
+  const isRemovedFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
   const steps = inPhases([
-    removed.filter(isFirst).map(removeServiceStep),
+    removed.filter(isRemovedFirst).map(removeServiceStep),
     [
       ...networks.map(createNetworkStep),
       ...(services.some(({ live }) => live === null) ? pendingPlan.listedNetworks.map(checkNetworkStep) : []),
@@ -136,10 +136,10 @@ export function runDeploySteps(
     pendingPlan.objects.filter(({ verb }) => verb !== 'leave').map(applyObjectStep),
     fills.map(fillVolumeStep),
     ...groupInPortOrder(services).map((group) => group.map(applyServiceStep)),
-    removed.filter((each) => !isFirst(each)).map(removeServiceStep),
+    removed.filter((each) => !isRemovedFirst(each)).map(removeServiceStep),
   ])
   const summary: StepsSummary = {
-    now: () => (services.length === 0 ? null : describeProgress(services, results, waits)),
+    now: () => (services.length === 0 ? null : describeProgress(services, results, waitReasons)),
     done: () => {
       const state = worstState([...results.values()].map((result) => result.state))
       const exitCode = [...results.values()].find(
@@ -151,7 +151,7 @@ export function runDeploySteps(
         detail:
           state === 'converged'
             ? describeSuccess(pendingPlan, services.length)
-            : describeProgress(services, results, waits),
+            : describeProgress(services, results, waitReasons),
       }
     },
     describeState: () => requests.summarize(),
@@ -163,11 +163,11 @@ type ServiceResults = Map<string, Pick<FollowStatus, 'state' | 'detail' | 'exitC
 
 /** Each phase starts after every step of the previous phase has finished. */
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
-  let before: readonly string[] = []
-  return phases.flatMap((phase, at) => {
-    const needs = before
-    const steps = phase.map((step, index) => ({ ...step, id: `${at}.${index}`, needs }))
-    if (steps.length > 0) before = steps.map(({ id }) => id)
+  let previousPhaseIds: readonly string[] = []
+  return phases.flatMap((phase, phaseIndex) => {
+    const needs = previousPhaseIds
+    const steps = phase.map((step, index) => ({ ...step, id: `${phaseIndex}.${index}`, needs }))
+    if (steps.length > 0) previousPhaseIds = steps.map(({ id }) => id)
     return steps
   })
 }
@@ -238,22 +238,22 @@ class RequestLog {
       this.#all
         .filter(({ status }) => status === which)
         .map(({ title }) => title.charAt(0).toLowerCase() + title.slice(1))
-    const [applied, unknown, left] = [titles('accepted'), titles('unknown'), titles('not begun')]
+    const [applied, unknown, notStarted] = [titles('accepted'), titles('unknown'), titles('not begun')]
     return [
       applied.length === 0 ? 'Nothing was applied' : `Applied: ${formatList(applied, 12)}`,
       ...(unknown.length === 0 ? [] : [`Possibly applied: ${formatList(unknown, 12)}`]),
-      ...(left.length === 0 ? [] : [`Not started: ${formatList(left, 12)}`]),
+      ...(notStarted.length === 0 ? [] : [`Not started: ${formatList(notStarted, 12)}`]),
     ].join('. ')
   }
 }
 
 /** Adds the service's name to each log line, and records in `waits` what the service is waiting for. */
-const withServiceName = (name: string, follower: Follower, waits: Map<string, string>): Follower => ({
+const withServiceName = (name: string, follower: Follower, waitReasons: Map<string, string>): Follower => ({
   ...follower,
   poll: async (...context) => {
     const progress = await follower.poll(...context)
-    if (progress.state === 'running') waits.set(name, progress.detail)
-    else waits.delete(name)
+    if (progress.state === 'running') waitReasons.set(name, progress.detail)
+    else waitReasons.delete(name)
     return { ...progress, log: progress.log.map((line) => `${name}: ${line}`) }
   },
 })
@@ -273,17 +273,17 @@ function describeSuccess({ plan }: PendingPlan, services: number): string {
 function describeProgress(
   services: readonly DesiredService[],
   results: ServiceResults,
-  waits: ReadonlyMap<string, string>,
+  waitReasons: ReadonlyMap<string, string>,
 ): string {
   const failures = [...results].flatMap(([name, { state, detail }]) =>
     state === 'converged' ? [] : `${name}: ${detail}`,
   )
   const count = `${results.size - failures.length} of ${services.length} services are up to date`
-  const [first, ...others] = waits
+  const [first, ...others] = waitReasons
   const pending =
     first === undefined
       ? []
-      : [others.length === 0 ? first.join(': ') : `Waiting for ${formatList([...waits.keys()])}`]
+      : [others.length === 0 ? first.join(': ') : `Waiting for ${formatList([...waitReasons.keys()])}`]
   if (failures.length === 0) return [count, ...pending].join('. ')
   return [formatList(failures, 3), ...(failures.length < services.length ? [count] : []), ...pending].join(
     '. ',

@@ -4,14 +4,15 @@ import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { engineName } from '../../core/compose/convert/convertContext.ts'
 
 const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', config: 'configs' } as const
-type Declared = keyof typeof sections
-const isDeclared = (kind: PlanFinding['kind']): kind is Declared => kind !== undefined && kind in sections
+type DeclarationKind = keyof typeof sections
+const isDeclared = (kind: PlanFinding['kind']): kind is DeclarationKind =>
+  kind !== undefined && kind in sections
 
 /** Maps an object's Docker name back to its key in the Compose file. */
 export const findComposeKey = (
   file: ComposeFile,
   stack: string,
-  kind: Declared,
+  kind: DeclarationKind,
   name: string,
 ): string | undefined =>
   Object.entries(file[sections[kind]]).find(([key, each]) => engineName(stack, key, each) === name)?.[0]
@@ -35,13 +36,13 @@ function findInFile(source: StackSource, path: string, section: string, key: str
     (line) => line.startsWith(section) && /^\s*:/.test(line.slice(section.length)),
   )
   if (start === -1) return null
-  for (let at = start + 1; at < lines.length; at += 1) {
-    const line = lines[at] ?? ''
+  for (let index = start + 1; index < lines.length; index += 1) {
+    const line = lines[index] ?? ''
     if (/^[^\s#]/.test(line)) return null
     const [, indent = '', name = ''] = /^(\s+)["']?([\w.-]+)["']?\s*:/.exec(line) ?? []
     if (name !== key) continue
     const column = indent.length + 1
-    return { file: path, line: at + 1, column, endLine: at + 1, endColumn: column + key.length }
+    return { file: path, line: index + 1, column, endLine: index + 1, endColumn: column + key.length }
   }
   return null
 }

@@ -40,16 +40,16 @@ export function findLiveRevisions(
     const countsAsDrift = (field: string): boolean =>
       field !== 'replicas' || !isAutoscaled(scaledByLoad, service)
     const liveFields = serviceFields(canonicalizeSpec(spec, names))
-    const [nearest] = candidates
-      .flatMap((by) => {
-        const deployed = by.document.digests[name]
+    const [closestMatch] = candidates
+      .flatMap((candidate) => {
+        const deployed = candidate.document.digests[name]
         return deployed === undefined
           ? []
-          : [{ deployedBy: by, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
+          : [{ deployedBy: candidate, drift: findDrift(liveFields, deployed).filter(countsAsDrift) }]
       })
       // The sort is stable, so the newer revision wins a tie.
       .toSorted((a, b) => a.drift.length - b.drift.length)
-    if (nearest !== undefined) services.set(name, nearest)
+    if (closestMatch !== undefined) services.set(name, closestMatch)
   }
   const inUse = new Set([...services.values()].map(({ deployedBy }) => deployedBy))
   const isComplete = (each: StoredRevision): boolean =>

@@ -104,17 +104,21 @@ export async function makePlan(
 ): Promise<PendingPlan> {
   const { engine, state, logins, history } = deps
   const { stack, file, source, prune, resolveImage, connectionId, rollbackTarget } = options
-  const asWritten = stackRequests(file, stack, engine.apiVersion)
+  const requestsFromFile = stackRequests(file, stack, engine.apiVersion)
   const live = await withStartingTasks(engine, await readLiveSwarm(engine, signal), stack, signal)
   const pinnedImages =
     rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
-  const scaled = withCurrentReplicas(withImages(asWritten, pinnedImages), live.services, deps.scaledByLoad)
+  const scaled = withCurrentReplicas(
+    withImages(requestsFromFile, pinnedImages),
+    live.services,
+    deps.scaledByLoad,
+  )
   const passwords = checkSharePasswords(scaled.requests, source.env)
   const { requests } = passwords
   const resolveModeFor = (name: string) => (pinnedImages.has(name) ? 'always' : resolveImage)
-  const standing = findLiveRevisions(history, live, stack, deps.scaledByLoad)
+  const liveRevisions = findLiveRevisions(history, live, stack, deps.scaledByLoad)
   const liveByName = new Map(live.services.map((each) => [each.name, each]))
-  const own = live.services.filter((each) => each.stack === stack)
+  const stackServices = live.services.filter((each) => each.stack === stack)
   const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
   const imageIn = (spec: unknown): string => textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
   const imagesToResolve = requests.services
@@ -122,10 +126,10 @@ export async function makePlan(
       shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
     )
     .map(({ spec }) => imageIn(spec))
-  const [lookedUp, inspection] = await Promise.all([
+  const [resolvedImages, inspection] = await Promise.all([
     lookUpImages(engine, imagesToResolve, logins, signal),
     deps.nodes({
-      volumes: new Set(findDesiredVolumes([...requests.services, ...own]).map(({ name }) => name)),
+      volumes: new Set(findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)),
       ports: new Set(ports.map(({ port }) => port)),
     }),
   ])
@@ -143,8 +147,8 @@ export async function makePlan(
   const services = planServices(
     requests,
     live,
-    lookedUp,
-    getDeployedDigests(standing),
+    resolvedImages,
+    getDeployedDigests(liveRevisions),
     resolveModeFor,
     state,
     options.isSameSecret,
@@ -153,19 +157,19 @@ export async function makePlan(
   const { wanted } = services
 
   const names = new Set(requests.services.map(({ name }) => name))
-  const orphans = own.filter((each) => !names.has(each.name))
+  const orphans = stackServices.filter((each) => !names.has(each.name))
   const removed = prune ? orphans : []
   const nodes = [...state.nodes.values()]
-  const mounted = planVolumes({
+  const volumePlan = planVolumes({
     stack,
     wanted,
     orphans: prune ? [] : orphans,
-    live: own,
+    live: stackServices,
     nodeVolumes: inspection.volumes,
     nodes,
   })
   const volumes = planVolumeFiles(
-    mounted.items,
+    volumePlan.items,
     wanted,
     { ...source, files: options.files },
     nodes,
@@ -174,7 +178,7 @@ export async function makePlan(
   const remaining = live.services.filter(
     ({ name }) => !names.has(name) && !removed.some((each) => each.name === name),
   )
-  const clashes = removed.filter((each) =>
+  const portConflictServices = removed.filter((each) =>
     findPortConflicts(ports, publishedPorts(each.name, each.spec)).some(({ message }) =>
       message.includes(each.name),
     ),
@@ -198,25 +202,25 @@ export async function makePlan(
     ...findMeshProblems(ports, state),
     ...findPortsInUse({
       wanted,
-      own: new Set(own.map(({ name }) => name)),
+      own: new Set(stackServices.map(({ name }) => name)),
       nodes,
       holders: inspection.holders,
     }),
     ...findUnschedulable(wanted, nodes),
     ...findBlockedStartFirst(wanted, services.items, state),
-    ...findImageProblems(wanted, lookedUp),
+    ...findImageProblems(wanted, resolvedImages),
     ...findIgnoredStartIntervals(wanted, nodes),
     ...findSharedNames(wanted, stack, live),
     ...passwords.findings,
     ...findHiddenDatabaseMounts(wanted),
     ...findCronjobLabels(wanted, state),
-    ...mounted.findings,
+    ...volumePlan.findings,
     ...(rollbackTarget === undefined
       ? []
       : findMovedTags(rollbackTarget, requests.services, services.digests)),
     ...volumes.findings,
     ...findOlderObjects(services.items, live, stack),
-    ...findDrift(standing),
+    ...findDrift(liveRevisions),
     ...scaled.findings,
     ...options.findings,
     ...findBindMounts(wanted),
@@ -225,7 +229,7 @@ export async function makePlan(
       prune,
     ),
   ]
-  const assessed = await assessData(
+  const assessments = await assessData(
     specChanges(wanted, services.items).filter(mayAffectData),
     {
       engine,
@@ -236,7 +240,7 @@ export async function makePlan(
     signal,
   )
   // Do not offer to pin the running service, because this deploy would overwrite the constraint.
-  const dataRisks = assessed.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
+  const dataRisks = assessments.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
   const items = [
     ...networks.items,
     ...secrets.items,
@@ -257,7 +261,7 @@ export async function makePlan(
       prune,
       resolveImage,
       commands: [commandOf(options)],
-      revision: standing.newest?.revision.number ?? null,
+      revision: liveRevisions.newest?.revision.number ?? null,
       asOf: new Date().toISOString(),
     },
     swarmId: state.info?.swarmId ?? '',
@@ -269,7 +273,7 @@ export async function makePlan(
     services: wanted,
     fills: volumes.fills,
     removed,
-    removedFirst: new Set(clashes.map(({ name }) => name)),
+    removedFirst: new Set(portConflictServices.map(({ name }) => name)),
     digests: services.digests,
   }
 }
@@ -301,11 +305,11 @@ async function withStartingTasks(
   stack: string,
   signal: AbortSignal,
 ): Promise<LiveSwarm> {
-  const lacking = live.services.filter(
+  const underReplicated = live.services.filter(
     ({ stack: owner, status }) => owner === stack && status.running < status.desired,
   )
-  if (lacking.length === 0) return live
-  const filters = { service: lacking.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
+  if (underReplicated.length === 0) return live
+  const filters = { service: underReplicated.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
   const about = `the tasks of ${stack}`
   const tasks = parseList(
     await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal),
@@ -319,7 +323,7 @@ async function withStartingTasks(
   return {
     ...live,
     services: live.services.map((service) =>
-      lacking.includes(service)
+      underReplicated.includes(service)
         ? { ...service, status: { ...service.status, running: counts.get(service.id) ?? 0 } }
         : service,
     ),
@@ -367,9 +371,9 @@ export function findOlderObjects(
 }
 
 /** Every Docker engine has these networks, so they need no check. */
-const builtIn = new Set(['host', 'bridge', 'none', 'default', ''])
+const BUILT_IN_NETWORKS = new Set(['host', 'bridge', 'none', 'default', ''])
 
-const missing = (code: string, message: string, hint: string, item: string): PlanFinding => ({
+const missingFinding = (code: string, message: string, hint: string, item: string): PlanFinding => ({
   severity: 'error',
   code,
   message,
@@ -380,19 +384,19 @@ const missing = (code: string, message: string, hint: string, item: string): Pla
 
 export function findMissingExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
   const networks = requests.externalNetworks.flatMap((name) => {
-    if (builtIn.has(name)) return []
+    if (BUILT_IN_NETWORKS.has(name)) return []
     const found = live.networks.filter((each) => each.name === name || each.id === name)
     if (found.some(({ scope }) => scope === 'swarm')) return []
     const [local] = found
     return [
       local === undefined
-        ? missing(
+        ? missingFinding(
             'plan.networkMissing',
             `The external network ${name} does not exist.`,
             `Create it first: docker network create -d overlay ${name}`,
             name,
           )
-        : missing(
+        : missingFinding(
             'plan.networkScope',
             `The external network ${name} is local to one node (${local.driver}), but services need a swarm-wide network.`,
             'Create an overlay network and use it instead.',
@@ -410,7 +414,7 @@ export function findMissingExternals(requests: StackRequests, live: LiveSwarm): 
     return names
       .filter((name) => !existing.has(name))
       .map((name) =>
-        missing(
+        missingFinding(
           `plan.${kind}Missing`,
           `The external ${kind} ${name} does not exist.`,
           `Create the ${kind} first.`,

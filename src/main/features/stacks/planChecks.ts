@@ -5,7 +5,7 @@ import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
-import { type NamedService, sharedNames } from '../../../shared/network/sharedNames.ts'
+import { type NamedService, sharedNames } from '../../../shared/network/dnsNameConflicts.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { findEligibleNodes, type PublishedPort } from '../services/index.ts'
 import { type LiveSwarm, networkNames } from './liveStack.ts'
@@ -160,16 +160,17 @@ export function findIgnoredStartIntervals(
       numberOf(getPath(check, 'StartInterval')),
       numberOf(getPath(check, 'Interval')) || 30e9,
     ]
-    const old = findEligibleNodes(name, spec, nodes).filter(ignoresStartInterval)
-    const [first] = old
+    const outdatedNodes = findEligibleNodes(name, spec, nodes).filter(ignoresStartInterval)
+    const [first] = outdatedNodes
     if (startInterval === 0 || startInterval >= interval || first === undefined) return []
-    const where = old.length === 1 ? first.hostname : `${first.hostname} and ${old.length - 1} more`
+    const nodeLabel =
+      outdatedNodes.length === 1 ? first.hostname : `${first.hostname} and ${outdatedNodes.length - 1} more`
     return [
       finding(
         'warning',
         'plan.startInterval',
         name,
-        `${where} ${old.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. There, ${name} is checked for the first time after ${formatDuration(interval)}, and counts as starting until then.`,
+        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. There, ${name} is checked for the first time after ${formatDuration(interval)}, and counts as starting until then.`,
         'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
       ),
     ]
@@ -185,7 +186,7 @@ export function findSharedNames(
   const names = networkNames(live.networks)
   const idOf = (network: string): string => names.get(network) ?? network
   const own = new Set(wanted.map(({ name }) => name))
-  const named = (name: string, owner: string | null, spec: unknown): NamedService => ({
+  const toNamedService = (name: string, owner: string | null, spec: unknown): NamedService => ({
     name,
     stack: owner,
     aliases: Object.fromEntries(
@@ -197,24 +198,24 @@ export function findSharedNames(
   })
   const shared = sharedNames(
     [
-      ...wanted.map(({ name, spec }) => named(name, stack, spec)),
+      ...wanted.map(({ name, spec }) => toNamedService(name, stack, spec)),
       ...live.services.flatMap((each) =>
-        own.has(each.name) ? [] : [named(each.name, each.stack, each.spec)],
+        own.has(each.name) ? [] : [toNamedService(each.name, each.stack, each.spec)],
       ),
     ],
     idOf,
   )
   return shared.flatMap(({ network, name, services }) => {
-    const mine = services.find((each) => own.has(each))
+    const stackService = services.find((each) => own.has(each))
     const others = services.filter((each) => !own.has(each))
-    if (mine === undefined || others.length === 0) return []
+    if (stackService === undefined || others.length === 0) return []
     return [
       finding(
         'warning',
         'plan.sharedName',
-        mine,
+        stackService,
         `On the network ${network}, ${name} also resolves to ${formatList(others)}, so requests may reach the wrong service.`,
-        `Use ${mine} as the address, or disconnect one of the services from ${network}.`,
+        `Use ${stackService} as the address, or disconnect one of the services from ${network}.`,
       ),
     ]
   })

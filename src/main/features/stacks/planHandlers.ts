@@ -18,7 +18,12 @@ import {
 import { getRevision, planRevision, getRevisionSource } from './planRevision.ts'
 import { invalidFilesError, planSource, type PlanContext } from './planSource.ts'
 import type { BranchChanges } from './branchChanges.ts'
-import { followedLocation, getLastGitRevision, readNewestSource, renameChangedObjects } from './planNewest.ts'
+import {
+  followedLocation,
+  getLastGitRevision,
+  readNewestSource,
+  renameChangedObjects,
+} from './planLatestCommit.ts'
 import type { StackTools } from './stackTools.ts'
 import { findLiveRevisions } from './liveRevisions.ts'
 import { isNewer, upgradeTemplate } from './templates/upgradeTemplate.ts'
@@ -112,10 +117,10 @@ export function stackPlanHandlers({
       const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
       if (history.length === 0) return { revision: null, services: [] }
       const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal)
-      const effective = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
+      const liveRevisions = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
       return {
-        revision: effective.newest?.revision.number ?? null,
-        services: findStackDrift(effective, (by) => getRevisionSource(by, stacks), live, stack),
+        revision: liveRevisions.newest?.revision.number ?? null,
+        services: findStackDrift(liveRevisions, (by) => getRevisionSource(by, stacks), live, stack),
       }
     },
     written: async ({ connectionId, stack, source }, { signal }) => {
@@ -126,8 +131,8 @@ export function stackPlanHandlers({
       const live = await readLiveStack(engine, { stack }, signal)
       const both = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
       // The renderer may see values that it sent. All other secret values stay in the main process.
-      const typed = new Set(Object.values(source.env))
-      const values = findSecretValues([resolved]).filter((value) => !typed.has(value))
+      const userEnteredValues = new Set(Object.values(source.env))
+      const values = findSecretValues([resolved]).filter((value) => !userEnteredValues.has(value))
       return { live: maskText(values, both.live), files: maskText(values, both.files) }
     },
     newCommits: async ({ connectionId, stack }, { signal }) => {
@@ -149,16 +154,17 @@ export function stackPlanHandlers({
     },
     newestFiles: async (request, { signal }) => {
       const context = await getPlanContext(request.connectionId, signal)
-      const before = await lastDeployed(request.connectionId, request.stack, signal)
-      if (before?.template === undefined) return { source: await readNewestSource(context, request, signal) }
-      const { template } = before
-      const inherited = withInheritedVariables(before, stacks)
+      const deployedSource = await lastDeployed(request.connectionId, request.stack, signal)
+      if (deployedSource?.template === undefined)
+        return { source: await readNewestSource(context, request, signal) }
+      const { template } = deployedSource
+      const inherited = withInheritedVariables(deployedSource, stacks)
       // Fail if variables were lost. The template would generate a new password that the database would reject.
       if (inherited.lost !== null && inherited.lost.revision !== null)
         assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
       const source = await upgradeTemplate(
         await library.find(template),
-        { ...before, template },
+        { ...deployedSource, template },
         request.stack,
         inherited.source.env,
         await library.readTarget(request.connectionId, request.stack, template.answers.domain, signal),

@@ -24,8 +24,8 @@ export function getRevision(
   id: string,
   stack: string,
 ): StoredRevision {
-  const kept = revisions.get(id)
-  if (kept !== null && kept.revision.stack === stack) return kept
+  const targetRevision = revisions.get(id)
+  if (targetRevision !== null && targetRevision.revision.stack === stack) return targetRevision
   throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
 }
 
@@ -47,8 +47,8 @@ export async function planRevision(
   { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly kept: StoredRevision; readonly held: PendingPlan }> {
-  const kept = getRevision(context.stacks, id, stack)
-  const { document, revision } = kept
+  const targetRevision = getRevision(context.stacks, id, stack)
+  const { document, revision } = targetRevision
   const { source, lost } = withInheritedVariables(
     { ...document.source, kept: document.secretFiles, variablesOf: revision.id },
     context.stacks,
@@ -63,20 +63,27 @@ export async function planRevision(
         lost,
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
-        rollbackTarget: kept,
+        rollbackTarget: targetRevision,
       },
       signal,
     )
-  const held = await createPlan(prune ?? true)
-  const added = addedSince(kept, context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack))
-  if (prune !== undefined || held.removed.every(({ name }) => added.has(name))) return { kept, held }
+  const pendingPlan = await createPlan(prune ?? true)
+  const added = findServicesAddedSince(
+    targetRevision,
+    context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack),
+  )
+  if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
+    return { kept: targetRevision, held: pendingPlan }
   // Pruning would remove a service that no later revision added, so leave that choice to the user.
-  context.stacks.plans.drop(held.plan.id)
-  return { kept, held: await createPlan(false) }
+  context.stacks.plans.drop(pendingPlan.plan.id)
+  return { kept: targetRevision, held: await createPlan(false) }
 }
 
 /** Excludes services that already existed when this revision was deployed, even if its files omitted them. */
-function addedSince({ document, revision }: StoredRevision, history: readonly StoredRevision[]): Set<string> {
+function findServicesAddedSince(
+  { document, revision }: StoredRevision,
+  history: readonly StoredRevision[],
+): Set<string> {
   const existing = new Set([
     ...Object.keys(document.digests),
     ...(document.plan?.items ?? []).flatMap(({ kind, name, verb }) =>

@@ -57,7 +57,7 @@ export function planServices(
       tasks,
       nodes: findEligibleNodes(name, spec, nodes).length,
     }
-    const renews = hasNewerCredentials(existing, image, found, hasLogin)
+    const renewsCredentials = hasNewerCredentials(existing, image, found, hasLogin)
     const resends = !isUnattended || (existing !== null && isFailedJob(existing, state))
     const change = planService(
       name,
@@ -65,7 +65,7 @@ export function planServices(
       existing,
       deployed[name],
       context,
-      renews,
+      renewsCredentials,
       resends,
     )
     const { changes } = change
@@ -201,13 +201,13 @@ export function planService(
   }
   const running = context.tasks.get(live.id) ?? countTasks(before, context)
   const restarts = restartsTasks(before, after)
-  const more = Math.max(0, count - running)
+  const addedTasks = Math.max(0, count - running)
   return {
     item: {
       ...base,
       verb: 'update',
       restarts,
-      tasks: restarts ? Math.max(count, running) : more,
+      tasks: restarts ? Math.max(count, running) : addedTasks,
       note: restarts ? restartNote(after, count) : inPlaceNote(before, after, count, running),
     },
     digests,
@@ -230,7 +230,7 @@ function restartNote(after: Json, count: number): string {
   const policy = after['UpdateConfig']
   const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
   const delay = numberOf(getPath(policy, 'Delay'))
-  const first =
+  const orderNote =
     textOf(getPath(policy, 'Order')) === 'start-first'
       ? 'the new one starts first'
       : 'the old one stops first'
@@ -240,16 +240,18 @@ function restartNote(after: Json, count: number): string {
       : parallelism === 0 || parallelism >= count
         ? 'All tasks restart at once'
         : `Tasks restart ${parallelism} at a time`
-  return `${pace}, ${first}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''}`
+  return `${pace}, ${orderNote}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''}`
 }
 
 function inPlaceNote(before: Json, after: Json, count: number, running: number): string {
-  const moved =
+  const hasPlacementChanged =
     stableStringify(getPath(before, 'TaskTemplate', 'Placement') ?? null) !==
     stableStringify(getPath(after, 'TaskTemplate', 'Placement') ?? null)
   if (count > running)
     return `${count - running} more ${count - running === 1 ? 'task starts' : 'tasks start'}; the others keep running`
   if (count < running)
     return `${running - count} ${running - count === 1 ? 'task stops' : 'tasks stop'}; the others keep running`
-  return moved ? 'Tasks move only if their node no longer matches' : 'Updated in place; no tasks restart'
+  return hasPlacementChanged
+    ? 'Tasks move only if their node no longer matches'
+    : 'Updated in place; no tasks restart'
 }

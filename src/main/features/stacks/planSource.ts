@@ -99,7 +99,7 @@ export async function planSource(
       : findDeclaration(file, source, request.stack, finding)
   }
   // Live specs contain variable values from earlier deploys, which must be masked too.
-  const before = history.map(({ revision, document }) => ({
+  const previousSources = history.map(({ revision, document }) => ({
     ...document.source,
     env: { ...stacks.variables.get(revision.id, document.variables) },
   }))
@@ -108,7 +108,7 @@ export async function planSource(
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...pending.plan,
-      items: maskItems(findSecretValues([source, ...before]), pending.plan.items),
+      items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),
       findings: pending.plan.findings.map((each) => ({ ...each, place: locate(each) })),
     },
   }
@@ -118,11 +118,11 @@ export async function planSource(
 
 /** A variable that is only passed through, as in `environment: [DEBUG]`, is optional and has no warning. */
 function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
-  const warned = new Set(
+  const warningLocations = new Set(
     problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stableStringify(place) : [])),
   )
   return variables
-    .filter(({ places }) => places.some((place) => warned.has(stableStringify(place))))
+    .filter(({ places }) => places.some((place) => warningLocations.has(stableStringify(place))))
     .map(({ name }) => name)
 }
 
@@ -159,13 +159,13 @@ function findOutdatedFiles(source: StackSource, history: readonly StoredRevision
       [...of.files].sort((a, b) => (a.path < b.path ? -1 : 1)).map(({ path, text }) => [path, text]),
     ])
   if (newest === undefined || key(newest.document.source) === key(source)) return []
-  const same = older.find(({ document }) => key(document.source) === key(source))
-  if (same === undefined) return []
+  const matchingRevision = older.find(({ document }) => key(document.source) === key(source))
+  if (matchingRevision === undefined) return []
   return [
     {
       severity: 'warning',
       code: 'plan.olderFile',
-      message: `These files match revision ${same.revision.number}, but revision ${newest.revision.number} has been deployed since.`,
+      message: `These files match revision ${matchingRevision.revision.number}, but revision ${newest.revision.number} has been deployed since.`,
       hint: 'Deploy them only if you want to roll back.',
       item: null,
       place: null,

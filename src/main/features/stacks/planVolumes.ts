@@ -1,6 +1,6 @@
 // Plans a stack's volumes. Swarm does not create them: each node does when a task first mounts one. If the node
 // already has a volume with that name, it is reused and the options in the file are ignored.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -33,10 +33,10 @@ export function planVolumes(context: VolumePlanContext): Planned {
   const { wanted, orphans, live, nodeVolumes, nodes, stack } = context
   const mounted = findDesiredVolumes(wanted)
   const names = new Set([...mounted, ...findDesiredVolumes(orphans)].map(({ name }) => name))
-  const before = findDesiredVolumes(live)
+  const liveVolumes = findDesiredVolumes(live)
   const planned = mounted.map((volume) => planVolume(volume, context))
   const knownNames = new Set([
-    ...before.map(({ name }) => name),
+    ...liveVolumes.map(({ name }) => name),
     ...[...nodeVolumes.values()].flatMap((each) =>
       each.flatMap((volume) => (volume.stack === stack ? [volume.name] : [])),
     ),
@@ -44,8 +44,12 @@ export function planVolumes(context: VolumePlanContext): Planned {
   const unused = [...knownNames]
     .filter((name) => !names.has(name))
     .flatMap((name) => {
-      const on = nodes.filter(({ id }) => nodeVolumes.get(id)?.some((each) => each.name === name) === true)
-      return on.length === 0 ? [] : [planUnusedVolume(name, on, context, before)]
+      const nodesWithVolume = nodes.filter(
+        ({ id }) => nodeVolumes.get(id)?.some((each) => each.name === name) === true,
+      )
+      return nodesWithVolume.length === 0
+        ? []
+        : [planUnusedVolume(name, nodesWithVolume, context, liveVolumes)]
     })
   return {
     items: [...planned, ...unused].map(({ item }) => item),
@@ -102,14 +106,14 @@ function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: Volum
   )
   const locations = findLocations(volume, nodes, nodeVolumes, eligible)
   const existing = locations.filter(({ state }) => state === 'there' || state === 'differs')
-  const unread = locations.filter(({ state }) => state === 'unread')
+  const uncheckedNodes = locations.filter(({ state }) => state === 'unread')
   const startsTasks = users.some(({ changes }) => changes)
   // If a running service mounts the volume, assume that it exists even if no node could be checked.
   const ranBefore = users.some(
     ({ live }) => live !== null && findDesiredVolumes([live]).some((each) => each.name === name),
   )
   const isCreated =
-    asked !== null && startsTasks && existing.length === 0 && (unread.length === 0 || !ranBefore)
+    asked !== null && startsTasks && existing.length === 0 && (uncheckedNodes.length === 0 || !ranBefore)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
   const share = asked === null ? existing.find(isShare) : undefined
   const fields = isCreated
@@ -140,7 +144,7 @@ function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: Volum
             locations,
             nodes.filter(({ id }) => eligible.has(id)),
           )),
-      ...(asked === null && existing.length === 0 && unread.length === 0 && locations.length > 0
+      ...(asked === null && existing.length === 0 && uncheckedNodes.length === 0 && locations.length > 0
         ? [missingVolumeFinding(name, services)]
         : []),
     ],
@@ -179,21 +183,21 @@ function differences({ asked, passwordMark }: DesiredVolume, found: FoundVolume)
 }
 
 function noteOf(locations: readonly VolumeLocation[], isCreated: boolean, kind: string | null): string {
-  const named = (...states: readonly VolumeLocation['state'][]): string[] =>
+  const hostnamesWithState = (...states: readonly VolumeLocation['state'][]): string[] =>
     locations.filter(({ state }) => states.includes(state)).map(({ hostname }) => hostname)
-  const existing = named('there', 'differs')
-  const others = named('absent')
-  const unread = named('unread')
-  const candidates = [...others, ...unread]
-  const where = isCreated
+  const existing = hostnamesWithState('there', 'differs')
+  const others = hostnamesWithState('absent')
+  const uncheckedNodes = hostnamesWithState('unread')
+  const candidates = [...others, ...uncheckedNodes]
+  const locationText = isCreated
     ? candidates.length === 0
       ? 'No node can run its tasks yet'
       : candidates.length === 1
         ? `Created on ${formatList(candidates)} when its task starts`
         : `Created on each of ${formatList(candidates)} when a task first runs there`
     : existing.length === 0
-      ? others.length === 0 && unread.length > 0
-        ? `Unchanged; ${formatList(unread)} could not be checked`
+      ? others.length === 0 && uncheckedNodes.length > 0
+        ? `Unchanged; ${formatList(uncheckedNodes)} could not be checked`
         : 'Not created yet, because no task has mounted it'
       : `Stays on ${formatList(existing)}${others.length === 0 ? '' : `; created on ${formatList(others)} when a task moves there`}`
   // Users need to know that local data does not follow a task to another node.
@@ -201,19 +205,19 @@ function noteOf(locations: readonly VolumeLocation[], isCreated: boolean, kind: 
     kind === 'local' && existing.length + candidates.length > 1
       ? '. Each node keeps its own data, which tasks on other nodes cannot see'
       : ''
-  return `${where}${localNote}`
+  return `${locationText}${localNote}`
 }
 
 function findOptionMismatch(name: string, locations: readonly VolumeLocation[]): PlanFinding[] {
-  const differ = locations.filter(({ state }) => state === 'differs')
-  if (differ.length === 0) return []
-  const keys = [...new Set(differ.flatMap(({ differs }) => differs))]
-  const on = formatList(differ.map(({ hostname }) => hostname))
+  const mismatched = locations.filter(({ state }) => state === 'differs')
+  if (mismatched.length === 0) return []
+  const keys = [...new Set(mismatched.flatMap(({ differs }) => differs))]
+  const nodesWithVolume = formatList(mismatched.map(({ hostname }) => hostname))
   return [
     {
       severity: 'warning',
       code: 'plan.volumeDiffers',
-      message: `The volume ${name} already exists on ${on} with different options (${formatList(keys)}). Tasks there will use the existing options.`,
+      message: `The volume ${name} already exists on ${nodesWithVolume} with different options (${formatList(keys)}). Tasks there will use the existing options.`,
       hint: 'Migrate the volume to a new name, or remove it on that node while nothing uses it.',
       item: name,
       kind: 'volume',
@@ -245,9 +249,13 @@ function findMissingShare(
         (location) => location.hostname === hostname && location.state === state && !isShare(location),
       ),
     )
-  const [absent, local, unread] = [withoutShare('absent'), withoutShare('there'), withoutShare('unread')]
-  const known = [...absent, ...local]
-  if (known.length + unread.length === 0) return []
+  const [absent, local, uncheckedNodes] = [
+    withoutShare('absent'),
+    withoutShare('there'),
+    withoutShare('unread'),
+  ]
+  const nodesWithoutShare = [...absent, ...local]
+  if (nodesWithoutShare.length + uncheckedNodes.length === 0) return []
   const names = (some: readonly SwarmNode[]): string => formatList(some.map(({ hostname }) => hostname))
   const { driver = 'local', ...options } = share.options
   // Do not offer to create the volume if it needs a password, because the value here is masked.
@@ -257,9 +265,9 @@ function findMissingShare(
       severity: 'warning',
       code: 'plan.shareMissing',
       message:
-        known.length === 0
-          ? `The external volume ${name} is a share on ${share.hostname}, but ${names(unread)} could not be checked. On a node without it, ${formatList(services)} gets an empty local volume.`
-          : `The external volume ${name} is a share on ${share.hostname}, but on ${names(known)}, ${formatList(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
+        nodesWithoutShare.length === 0
+          ? `The external volume ${name} is a share on ${share.hostname}, but ${names(uncheckedNodes)} could not be checked. On a node without it, ${formatList(services)} gets an empty local volume.`
+          : `The external volume ${name} is a share on ${share.hostname}, but on ${names(nodesWithoutShare)}, ${formatList(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
       hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the share’s volume on those nodes under Storage, or declare it with driver_opts in the file.`,
       item: name,
       kind: 'volume',
@@ -281,12 +289,12 @@ const missingVolumeFinding = (name: string, services: readonly string[]): PlanFi
 
 function planUnusedVolume(
   name: string,
-  on: readonly SwarmNode[],
+  nodesWithVolume: readonly SwarmNode[],
   { stack, nodeVolumes }: VolumePlanContext,
-  before: readonly DesiredVolume[],
+  liveVolumes: readonly DesiredVolume[],
 ): PlannedVolume {
-  const where = formatList(on.map(({ hostname }) => hostname))
-  const wasMounted = before.some((volume) => volume.name === name)
+  const locationText = formatList(nodesWithVolume.map(({ hostname }) => hostname))
+  const wasMounted = liveVolumes.some((volume) => volume.name === name)
   return {
     item: {
       ...itemDefaults,
@@ -294,10 +302,10 @@ function planUnusedVolume(
       verb: 'leave',
       fields: [],
       fieldCount: 0,
-      note: `No service of ${stack} mounts it${wasMounted ? ' anymore' : ''}; it stays on ${where} with its data`,
+      note: `No service of ${stack} mounts it${wasMounted ? ' anymore' : ''}; it stays on ${locationText} with its data`,
       volume: {
         asked: null,
-        nodes: on.map(({ id, hostname }) => ({
+        nodes: nodesWithVolume.map(({ id, hostname }) => ({
           hostname,
           state: 'there' as const,
           options: { ...nodeVolumes.get(id)?.find((each) => each.name === name)?.options },
@@ -310,7 +318,7 @@ function planUnusedVolume(
           {
             severity: 'note',
             code: 'plan.volumeLeft',
-            message: `The volume ${name} is no longer mounted; it stays on ${where} with its data.`,
+            message: `The volume ${name} is no longer mounted; it stays on ${locationText} with its data.`,
             hint: 'Remove it under Storage when you no longer need its data.',
             item: name,
             kind: 'volume',

@@ -13,7 +13,7 @@ import { withoutSecrets } from './secretFiles.ts'
 import { createFingerprint } from './secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from './stackTools.ts'
 import { findLiveRevisions } from './liveRevisions.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 export interface DeployRecorder {
   /** Rolls back to the previous revision, or removes the stack if it is new. */
@@ -33,7 +33,7 @@ export async function recordDeploy(
   const { plan, swarmId, source } = pending
   const { stack } = plan
   const history = stacks.revisions.list(swarmId, stack)
-  const before = findLiveRevisions(history, live, stack).lastComplete
+  const previousRevision = findLiveRevisions(history, live, stack).lastComplete
   const count = (...verbs: readonly string[]): number =>
     plan.items.filter(({ verb }) => verbs.includes(verb)).length
   const document: NewRevision['document'] = {
@@ -64,12 +64,12 @@ export async function recordDeploy(
   const saveFingerprints = (revisionId: string) => (): Promise<void> =>
     stacks.marks.save(revisionId, fingerprints)
   // Redeploying the same files without changes does not create a revision.
-  const changes = document.created + document.updated + document.removed > 0
+  const hasChanges = document.created + document.updated + document.removed > 0
   const newest = history[0]
   if (
-    !changes &&
+    !hasChanges &&
     newest !== undefined &&
-    newest === before &&
+    newest === previousRevision &&
     newest.revision.outcome === 'converged' &&
     isSameSource(history, document.source)
   ) {
@@ -100,9 +100,11 @@ export async function recordDeploy(
   }
 
   function undoOf(): Action | null {
-    if (!changes) return null
+    if (!hasChanges) return null
     if (isNew) return { kind: 'stack.remove', stack, volumes: [] }
-    return before === null ? null : { kind: 'stack.restore', stack, revision: before.revision.id }
+    return previousRevision === null
+      ? null
+      : { kind: 'stack.restore', stack, revision: previousRevision.revision.id }
   }
 }
 

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readLiveSwarm } from './liveStack.ts'
-import { planStackRemoval, type StackRemoval } from './removal.ts'
+import { planStackRemoval, type StackRemoval } from './planStackRemoval.ts'
 import {
   waitForTasksStep,
   removeObjectsStep,

@@ -14,7 +14,7 @@ import { runBatch } from '../../core/actions/runBatch.ts'
 import { parseList } from '../../core/docker/fieldSchemas.ts'
 import { removeObject } from './applyObjects.ts'
 import type { LiveService } from './liveStack.ts'
-import type { ObjectInUse } from './removal.ts'
+import type { ObjectInUse } from './planStackRemoval.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
@@ -107,9 +107,16 @@ export function waitForTasksStep(stack: string, services: readonly LiveService[]
             ({ serviceId, phase }) =>
               ids.has(serviceId) && (phase === 'running' || phase === 'starting' || phase === 'stopping'),
           )
-          const left = active.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
-          total = Math.max(total, left.length)
-          return getRemovalStatus(left.length, total, active.length - left.length, onNodes(left, nodes))
+          const remainingTasks = active.filter(
+            ({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down',
+          )
+          total = Math.max(total, remainingTasks.length)
+          return getRemovalStatus(
+            remainingTasks.length,
+            total,
+            active.length - remainingTasks.length,
+            onNodes(remainingTasks, nodes),
+          )
         },
       })
       if (result === null) return { state: 'stopped' }
@@ -235,13 +242,13 @@ export function removeVolumesStep(
       }))
       const summarize = (done: number, all: number): string =>
         `Removed ${done} of ${pluralize(all, 'volume')}`
-      let last = ''
+      let lastDetail = ''
       for await (const { state, detail, progress, log } of runBatch(removals, summarize, tools, signal)) {
         yield { detail, progress, log }
         if (state === 'stopped') return { state: 'stopped' }
-        last = detail
+        lastDetail = detail
       }
-      return { state: 'done', detail: last }
+      return { state: 'done', detail: lastDetail }
     },
   }
 }

@@ -5,7 +5,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { planConsequences } from './deployPreview.ts'
 import { planRestore } from './restoreStack.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 /** Errors: `stack.revisionNotFound`, or any planning error. */
 export async function restorePreview(
@@ -15,16 +15,22 @@ export async function restorePreview(
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const { kept, held } = await planRestore(engine, action, tools, await getState(), signal)
-  const { number } = kept.revision
+  const { kept: targetRevision, held: pendingPlan } = await planRestore(
+    engine,
+    action,
+    tools,
+    await getState(),
+    signal,
+  )
+  const { number } = targetRevision.revision
   return {
     title: `Roll back to revision ${number} of ${action.stack}?`,
-    intro: `Redeploys this revision’s files as a new revision.${kept.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
-    consequences: planConsequences(held.plan),
-    dataRisks: held.plan.dataRisks,
-    commands: held.plan.commands,
+    intro: `Redeploys this revision’s files as a new revision.${targetRevision.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
+    consequences: planConsequences(pendingPlan.plan),
+    dataRisks: pendingPlan.plan.dataRisks,
+    commands: pendingPlan.plan.commands,
     confirm: `Roll back to revision ${number}`,
-    destructive: held.plan.items.some(({ verb }) => verb === 'remove'),
+    destructive: pendingPlan.plan.items.some(({ verb }) => verb === 'remove'),
     typedName: null,
     note: 'You can undo this with another rollback.',
   }

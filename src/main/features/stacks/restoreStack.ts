@@ -7,7 +7,7 @@ import type { StoredRevision } from './revisionTable.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { deployPlan } from './deployStack.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 export type RestoreAction = ActionOf<'stack.restore'>
 

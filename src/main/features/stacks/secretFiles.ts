@@ -11,8 +11,8 @@ import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 /** Returns the paths of files that secrets are read from. Never includes a Compose file. */
 export function secretFilesOf({ read }: ComposeFile, source: StackSource): string[] {
   const compose = new Set(source.compose.map(cleanPath))
-  const named = [...source.files.map(({ path }) => path), ...(source.kept ?? [])]
-  return [...new Set(named)].filter(
+  const allPaths = [...source.files.map(({ path }) => path), ...(source.kept ?? [])]
+  return [...new Set(allPaths)].filter(
     (path) => read.bySecrets.has(cleanPath(path)) && !compose.has(cleanPath(path)),
   )
 }
@@ -47,10 +47,10 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
   // Values removed from .env move to `env` if the files use them.
   const remaining = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
-  const moved = [...dotEnvOf(source)].filter(
+  const redactedVariables = [...dotEnvOf(source)].filter(
     ([name, value]) => remaining.get(name) !== value && (isEnvFile || file.read.variables.has(name)),
   )
-  return { ...stored, env: { ...Object.fromEntries(moved), ...source.env } }
+  return { ...stored, env: { ...Object.fromEntries(redactedVariables), ...source.env } }
 }
 
 export function withoutSecrets(source: StackSource, secretFiles: readonly string[]): StackSource {
@@ -72,24 +72,24 @@ function redactDotEnv(
   const text = textOf(file)
   const statements: string[] = []
   // A quoted value can span several lines.
-  for (let at = 0; at <= text.length;) {
+  for (let offset = 0; offset <= text.length;) {
     const { end } = parseEnvStatement(
       text,
-      at,
+      offset,
       () => '',
       () => {},
     )
-    const statement = text.slice(at, end)
+    const statement = text.slice(offset, end)
     const [, prefix = '', name = '', rawValue = ''] =
       /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s.exec(statement.trimEnd()) ?? []
-    const bare = rawValue
+    const unquotedValue = rawValue
       .trim()
       .replace(/^(["'])(.*)\1$/s, '$2')
       .trimEnd()
     statements.push(
-      isSecret(name, bare) || isSecret(name, values.get(name)?.trimEnd() ?? '') ? prefix : statement,
+      isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '') ? prefix : statement,
     )
-    at = end + 1
+    offset = end + 1
   }
   return { ...file, encoding: 'utf8', text: statements.join('\n') }
 }

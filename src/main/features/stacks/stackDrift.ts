@@ -9,21 +9,21 @@ import type { LiveRevisions } from './liveRevisions.ts'
 
 /** @param sourceOf returns a revision's files and variables, or null if the variables are lost */
 export function findStackDrift(
-  effective: LiveRevisions,
+  liveRevisions: LiveRevisions,
   sourceOf: (revision: StoredRevision) => StackSource | null,
   live: LiveSwarm,
   stack: string,
 ): ServiceDrift[] {
   const names = networkNames(live.networks)
   const sources = new Map(
-    [...new Set([...effective.services.values()].map(({ deployedBy }) => deployedBy))].map((by) => {
-      const source = sourceOf(by)
-      return [by, source === null ? null : { source, asked: loadStackRequests(source, stack) }]
+    [...new Set([...liveRevisions.services.values()].map(({ deployedBy }) => deployedBy))].map((revision) => {
+      const source = sourceOf(revision)
+      return [revision, source === null ? null : { source, asked: loadStackRequests(source, stack) }]
     }),
   )
   const values = findSecretValues([...sources.values()].flatMap((each) => each?.source ?? []))
   return live.services.flatMap((service) => {
-    const found = effective.services.get(service.name)
+    const found = liveRevisions.services.get(service.name)
     if (found === undefined || found.drift.length === 0) return []
     const deployed = found.deployedBy.document.digests[service.name] ?? {}
     const liveFields = serviceFields(canonicalizeSpec(service.spec, names))

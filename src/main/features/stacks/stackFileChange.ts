@@ -9,7 +9,7 @@ import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { YamlFile } from '../../core/compose/adapt/yamlFile.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import {
@@ -35,7 +35,7 @@ import { loadStackRequests } from './compareRevisions.ts'
 import { getRevisionSource } from './planRevision.ts'
 import { addRevision, outcomeOf } from './recordDeploy.ts'
 import type { StoredRevision } from './revisionTable.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 export interface FileChange {
   readonly path: string
@@ -100,12 +100,12 @@ function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange
     listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
       const volume = stringOf(getPath(mount, 'Source'))
       const variable = passwordVariable(stripStackPrefix(stack, volume) ?? volume)
-      const uses = (text: string): number => text.split(`\${${variable}}`).length - 1
-      if (uses(after) === uses(now)) return []
+      const countReferences = (text: string): number => text.split(`\${${variable}}`).length - 1
+      if (countReferences(after) === countReferences(now)) return []
       const [password] = extractPasswords({
         o: stringOf(getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
       })
-      if (password === undefined || uses(after) > 1)
+      if (password === undefined || countReferences(after) > 1)
         throw fileUnchangedError(`The password of ${volume} cannot be stored as the variable ${variable}.`)
       return [[variable, password.slice(password.indexOf('=') + 1)]]
     }),
@@ -163,9 +163,9 @@ export function applyChangeToFile(
   [before, after]: readonly [RawSpec, RawSpec],
 ): SourceChange {
   const name = stripStackPrefix(live.stack, before.Name) ?? before.Name
-  const known = new Map(readSpecPairs(before, 'env'))
+  const previousEnv = new Map(readSpecPairs(before, 'env'))
   const secret = readSpecPairs(after, 'env').find(
-    ([key, value]) => value !== known.get(key) && mayBeSecret(key, value),
+    ([key, value]) => value !== previousEnv.get(key) && mayBeSecret(key, value),
   )
   if (secret !== undefined)
     throw fileUnchangedError(
@@ -356,8 +356,8 @@ function assertExactChange(
   }
   const [now, updated] = [source, changed].map((each) => {
     try {
-      const asked = loadStackRequests(each, live.stack ?? '')
-      return new Map(asked?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
+      const requests = loadStackRequests(each, live.stack ?? '')
+      return new Map(requests?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
     } catch (error) {
       throw error instanceof AppError
         ? fileUnchangedError(`The changed file would be invalid: ${error.message}`)

@@ -17,7 +17,7 @@ const LOOKUP_HINT =
   'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
 
 /** `stack.blocked`, with the reason in `details.reason`. */
-export const heldBackError = (
+export const deployBlockedError = (
   stack: string,
   reason: HoldReason,
   explanation: string,
@@ -34,10 +34,10 @@ export function checkUnattendedPlan(
   history: readonly [StoredRevision, ...StoredRevision[]],
   state: Pick<ClusterState, 'services' | 'tasks'>,
 ): void {
-  const [last] = history
+  const [lastRevision] = history
   const { plan, services, unsetVariables = [] } = pending
   if (unsetVariables.length > 0)
-    throw heldBackError(
+    throw deployBlockedError(
       plan.stack,
       'variableUnset',
       `no value is set for ${formatList(unsetVariables)}.`,
@@ -58,23 +58,24 @@ export function checkUnattendedPlan(
     const current = state.services.get(live?.id ?? '')
     const item = plan.items.find((each) => each.kind === 'service' && each.name === name)
     const startsTasks = item !== undefined && (item.restarts || item.tasks > 0)
-    const upgrade =
+    const versionError =
       (live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)) ??
       (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
-    if (upgrade !== null) throw heldBackError(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
+    if (versionError !== null)
+      throw deployBlockedError(plan.stack, 'majorVersion', versionError.message, versionError.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
     // Do not wait for a running job if the commit changes that job: it may be the fix for a hanging run.
-    const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(last.document.digests[name])
+    const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
     if (service.changes && isJobRunning && isUnrelated)
       throw new AppError(
         'stack.jobRunning',
         `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,
       )
     if (
-      repeatsRollback(service, pending.digests[name], last, state) ||
+      repeatsRollback(service, pending.digests[name], lastRevision, state) ||
       repeatsEarlierRollback(service, pending.digests[name], history)
     )
-      throw heldBackError(
+      throw deployBlockedError(
         plan.stack,
         'rolledBack',
         `it would repeat an update of ${name} that was rolled back.`,

@@ -1,8 +1,8 @@
 // Runs `compose up` and `compose down` on Docker hosts that are not in a swarm.
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { projectDown, projectUp } from './projectActions.ts'
 import { projectPreview } from './projectPreview.ts'
-import type { ProjectTools } from './tools.ts'
+import type { ProjectTools } from './projectTools.ts'
 
 const up = defineAction<'compose.up', ProjectTools>({
   preview: (action, { engine, tools, signal }) =>

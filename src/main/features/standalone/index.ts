@@ -1,11 +1,11 @@
 // Compose projects on an engine without a swarm.
 import { socketOf } from '../../core/endpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
-import { bindTools } from '../../core/actions/define.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
 import { ExpiringStore } from '../images/index.ts'
 import { standaloneHandlers } from './handlers.ts'
 import type { ProjectBundle } from './projectBundle.ts'
-import type { ProjectTools } from './tools.ts'
+import type { ProjectTools } from './projectTools.ts'
 import { standaloneActions } from './actions.ts'
 
 export function createStandaloneFeature({ clusters, nodeLinks }: Core) {

@@ -21,7 +21,7 @@ import type { AcceptedAction, StepTools } from '../../core/actions/acceptedActio
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
-import type { ProjectTools } from './tools.ts'
+import type { ProjectTools } from './projectTools.ts'
 
 /** Uploads the files and runs `compose up`. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid`. */
 export async function projectUp(

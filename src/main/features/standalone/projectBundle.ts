@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
 import { parseMount } from '../../core/compose/load/mountSpec.ts'
-import { substitute } from '../../core/compose/load/template.ts'
+import { substitute } from '../../core/compose/load/substituteVariables.ts'
 import type { Lookup } from '../../core/compose/load/variables.ts'
 import { contextFromFolder, readDockerfile, findBaseImages } from '../images/index.ts'
 import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
@@ -124,9 +124,9 @@ function findReferences(source: StackSource): {
 } {
   const { files, compose } = source
   const { lookup } = variablesOf(source)
-  const first = dirname(compose[0] ?? '')
+  const baseFolder = dirname(compose[0] ?? '')
   const texts = new Map(files.map(({ path, text }) => [normalize(path), text]))
-  const queue = compose.map((path) => ({ path: normalize(path), from: first }))
+  const queue = compose.map((path) => ({ path: normalize(path), from: baseFolder }))
   const needed = new Set<string>()
   const written = new Set<string>()
   const images: string[] = []
@@ -134,14 +134,14 @@ function findReferences(source: StackSource): {
   for (const { path, from } of queue) {
     needed.add(path)
     const text = texts.get(path) ?? ''
-    const referred = findReferencedFiles(text)
-    for (const each of referred.files) needed.add(normalizePath(join(from, each)))
+    const references = findReferencedFiles(text)
+    for (const each of references.files) needed.add(normalizePath(join(from, each)))
     for (const each of mountsOf(text, lookup))
       (each.isWritable ? written : needed).add(normalizePath(join(from, each.source)))
-    const pulled = findImageSources(text, lookup)
-    images.push(...pulled.images)
-    for (const each of pulled.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
-    for (const each of referred.compose) {
+    const imageSources = findImageSources(text, lookup)
+    images.push(...imageSources.images)
+    for (const each of imageSources.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
+    for (const each of references.compose) {
       const included = normalizePath(join(from, each))
       // Paths in an included file are relative to that file's folder.
       if (!queue.some((other) => other.path === included))
@@ -199,8 +199,8 @@ function mountsOf(text: string, lookup: Lookup): Mount[] {
     substitute(typeof value === 'string' || value === true ? String(value) : '', (name) =>
       name === 'PWD' ? '.' : lookup(name),
     ).text
-  const top = parseComposeRoot(text)
-  const volumes = Object.values(recordOf(top['services'] ?? top)).flatMap((service) =>
+  const root = parseComposeRoot(text)
+  const volumes = Object.values(recordOf(root['services'] ?? root)).flatMap((service) =>
     listOf(recordOf(service)['volumes']),
   )
   return volumes.flatMap((volume) => {
@@ -237,8 +237,8 @@ interface Build {
 function findImageSources(text: string, lookup: Lookup): ImageSources {
   const interpolate = (value: unknown): string =>
     typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''
-  const top = parseComposeRoot(text)
-  const services = Object.values(recordOf(top['services'] ?? top)).map(recordOf)
+  const root = parseComposeRoot(text)
+  const services = Object.values(recordOf(root['services'] ?? root)).map(recordOf)
   return {
     images: services.map(({ image }) => interpolate(image)).filter((image) => image !== ''),
     builds: services.flatMap(({ build }) => {

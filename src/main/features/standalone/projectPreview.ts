@@ -10,7 +10,7 @@ import { inspectRemoteProject, type RemoteProjectState } from './inspectRemotePr
 import { listProjects } from './listProjects.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ProjectTools } from './tools.ts'
+import type { ProjectTools } from './projectTools.ts'
 
 export async function projectPreview(
   engine: Engine,

@@ -1,4 +1,4 @@
-import { defineAction } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
 import { createVolumes, previewCreate } from './createVolume.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import { previewMigration } from './migrationPreview.ts'

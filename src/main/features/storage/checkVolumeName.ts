@@ -49,12 +49,12 @@ export async function checkVolumeName(
     first === undefined || !canReuse
       ? requested
       : { ...requested, driver: first.there.Driver, options: first.there.Options }
-  const others = taken
+  const conflictingHostnames = taken
     .filter(({ there: existing }) => !isSameVolume(existing, effective))
     .map(({ hostname }) => hostname)
-  if (others.length > 0) throw optionsConflictError(requested.name, others)
-  const mixed = taken.filter(({ isCopied }) => isCopied).map(({ hostname }) => hostname)
-  if (mixed.length > 0) throw volumeExistsError(requested.name, mixed)
+  if (conflictingHostnames.length > 0) throw optionsConflictError(requested.name, conflictingHostnames)
+  const existingCopyTargets = taken.filter(({ isCopied }) => isCopied).map(({ hostname }) => hostname)
+  if (existingCopyTargets.length > 0) throw volumeExistsError(requested.name, existingCopyTargets)
   return effective
 }
 

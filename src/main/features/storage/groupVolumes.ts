@@ -15,7 +15,7 @@ export function groupVolumes(
   mounts: ServiceMounts,
   state: Pick<ClusterState, 'tasks' | 'services' | 'nodes' | 'shares'>,
 ): Volume[] {
-  const on = Map.groupBy(found.filter(isFirst), ({ name }) => name)
+  const on = Map.groupBy(found.filter(isFirstOccurrence), ({ name }) => name)
   const failures = findMountFailures(mounts, state)
   const spaces = new Map(
     (state.shares ?? []).flatMap(({ volumes, totalBytes, freeBytes }) =>
@@ -34,8 +34,11 @@ export function groupVolumes(
 }
 
 /** Every manager lists the same cluster volume, so keep only its first occurrence. */
-const isFirst = ({ clusterId }: VolumeOnNode, index: number, all: readonly VolumeOnNode[]): boolean =>
-  clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
+const isFirstOccurrence = (
+  { clusterId }: VolumeOnNode,
+  index: number,
+  all: readonly VolumeOnNode[],
+): boolean => clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
 
 function group(
   name: string,

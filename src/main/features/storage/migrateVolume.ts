@@ -6,8 +6,8 @@ import { lowerFirst } from '../../../shared/text/strings.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
@@ -28,7 +28,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const { volume, name, stackFile } = action
   const state = await tools.clusterState(context.signal)
   const plan = await planMigration(context.engine, state, action, tools, context.signal)
-  if (action.copy === undefined) throw copyNotChosen(action, plan)
+  if (action.copy === undefined) throw copyNotChosenError(action, plan)
   const moved: string[] = []
   const warnings = new Set<string>()
   const pinned = [...plan.stops, ...plan.holds]
@@ -90,7 +90,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   }
 }
 
-function copyNotChosen({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
+function copyNotChosenError({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
   const hint = `Send "copy": true and an "image" to copy the data, or "copy": false to use ${name} without it.`
   const dataRisks = services.map((service): DataRisk => ({
     service: service.name,
@@ -110,11 +110,11 @@ const MAX_PARALLEL_TESTS = 8
 /** Tests the new volume before any service is stopped, to catch a wrong path, bad credentials or conflicting files. */
 function testTargetStep(
   { newVolume: request, usage: context, copies, services }: MigrationPlan,
-  { volume, image: chosen = '', createFolder = false }: MigrateAction,
+  { volume, image: requestedImage = '', createFolder = false }: MigrateAction,
   tools: ActionTools,
 ): Step {
   const { logins } = tools
-  const image = chosen === '' ? (services[0]?.image ?? '') : chosen
+  const image = requestedImage === '' ? (services[0]?.image ?? '') : requestedImage
   const inUse = context.instances.filter(
     (each) => copies.includes(each) || each.holders.some(({ running }) => running),
   )
@@ -143,7 +143,7 @@ function testTargetStep(
         // Skip the test if it failed for an unrelated reason, such as the service's image having no shell.
         const isInconclusive =
           error instanceof AppError && !['volume.mountFailed', 'timeout'].includes(error.code)
-        if (chosen !== '' || createFolder || !isInconclusive) throw error
+        if (requestedImage !== '' || createFolder || !isInconclusive) throw error
         return { state: 'skipped', detail: `Not tested: ${error.message}` }
       }
     },

@@ -1,7 +1,7 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'

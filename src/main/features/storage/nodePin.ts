@@ -30,19 +30,22 @@ export function addPin(
   nodes: Nodes,
   journal: PinJournal,
 ): RawSpec {
-  const earlier = journal.get(id)
-  const own = ownConstraints(spec, earlier)
-  const allowed = [...nodes.values()].filter((node) => meetsConstraints(node, own)).map((node) => node.id)
-  const kept = allowed.filter((node) => dataNodes.includes(node))
-  const others = kept.length === 0 ? [] : allowed.filter((node) => !dataNodes.includes(node))
+  const previousPin = journal.get(id)
+  const userConstraints = ownConstraints(spec, previousPin)
+  const allowedNodeIds = [...nodes.values()]
+    .filter((node) => meetsConstraints(node, userConstraints))
+    .map((node) => node.id)
+  const pinnedNodeIds = allowedNodeIds.filter((node) => dataNodes.includes(node))
+  const excludedNodeIds =
+    pinnedNodeIds.length === 0 ? [] : allowedNodeIds.filter((node) => !dataNodes.includes(node))
   // Constraints have no "or", so several nodes are selected by excluding the rest.
   const constraints =
-    kept.length === 1 && others.length > 0
-      ? [`node.id==${kept[0]}`]
-      : others.map((node) => `node.id!=${node}`)
-  journal.add({ id, name: spec.Name, nodes: kept, constraints })
-  const isUnchanged = constraints.length === 0 && own.length === constraintsOf(spec).length
-  return isUnchanged ? spec : withConstraints(spec, [...own, ...constraints])
+    pinnedNodeIds.length === 1 && excludedNodeIds.length > 0
+      ? [`node.id==${pinnedNodeIds[0]}`]
+      : excludedNodeIds.map((node) => `node.id!=${node}`)
+  journal.add({ id, name: spec.Name, nodes: pinnedNodeIds, constraints })
+  const isUnchanged = constraints.length === 0 && userConstraints.length === constraintsOf(spec).length
+  return isUnchanged ? spec : withConstraints(spec, [...userConstraints, ...constraints])
 }
 
 /** Pins a service without changing anything else. */
@@ -121,26 +124,26 @@ export async function checkPin(
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
   })
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
-  const wanted = tasks.filter(({ isWanted }) => isWanted)
-  const strays = wanted.filter(({ nodeId }) => nodeId !== '' && !expected.includes(nodeId))
-  if (expected.length > 0 && strays.length > 0)
-    return { state: 'elsewhere', nodes: [...new Set(strays.map(({ nodeId }) => nodeId))] }
+  const desiredTasks = tasks.filter(({ isWanted }) => isWanted)
+  const misplacedTasks = desiredTasks.filter(({ nodeId }) => nodeId !== '' && !expected.includes(nodeId))
+  if (expected.length > 0 && misplacedTasks.length > 0)
+    return { state: 'elsewhere', nodes: [...new Set(misplacedTasks.map(({ nodeId }) => nodeId))] }
 
   // Prefer the update's start time, because UpdatedAt changes again when the update finishes.
   const changedAt = Date.parse(service.UpdateStatus?.StartedAt ?? textOf(service['UpdatedAt']))
-  const recent = tasks.filter(({ createdMs }) => createdMs >= changedAt)
-  const isScheduled = wanted.every(({ nodeId, error }) => nodeId !== '' || error !== '')
+  const recentTasks = tasks.filter(({ createdMs }) => createdMs >= changedAt)
+  const isScheduled = desiredTasks.every(({ nodeId, error }) => nodeId !== '' || error !== '')
   const isOnAllNodes = (...states: readonly string[]): boolean => {
     const started = [
-      ...wanted.filter(({ state }) => states.includes(state)),
-      ...recent.filter(({ state }) => state === 'complete'),
+      ...desiredTasks.filter(({ state }) => states.includes(state)),
+      ...recentTasks.filter(({ state }) => state === 'complete'),
     ]
     const count = new Set(started.map(({ nodeId }) => nodeId)).size
     return isScheduled && count >= Math.max(1, Math.min(replicas, expected.length))
   }
   if (isOnAllNodes('running')) return { state: 'running' }
-  const failed = recent.filter(({ state }) => state === 'failed' || state === 'rejected')
-  if (failed.length >= MAX_FAILED_TASKS || (failed.length > 0 && wanted.length === 0))
+  const failed = recentTasks.filter(({ state }) => state === 'failed' || state === 'rejected')
+  if (failed.length >= MAX_FAILED_TASKS || (failed.length > 0 && desiredTasks.length === 0))
     return { state: 'blocked', reason: 'its tasks are failing' }
   if (isOnAllNodes('running', 'starting')) return { state: 'starting' }
   const [obstacle] = expected.flatMap((id) => describeObstacle(nodes.get(id)) ?? [])

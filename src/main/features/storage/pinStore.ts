@@ -22,7 +22,7 @@ export type PinStore = ReturnType<typeof pinStore>
 
 /** Every function throws `store.failed` if SQLite fails. @param isAlive whether a process with this id runs */
 export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
-  const own = createInstanceId()
+  const instanceId = createInstanceId()
   const read = (connectionId: string, serviceId: string) =>
     withStoreErrors('read the location of a service', () =>
       row
@@ -38,7 +38,7 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
       const at = new Date().toISOString()
       database
         .prepare('INSERT OR REPLACE INTO service_locations VALUES (?, ?, ?, ?, ?, ?)')
-        .run(connectionId, serviceId, JSON.stringify(location), pin && JSON.stringify(pin), own, at)
+        .run(connectionId, serviceId, JSON.stringify(location), pin && JSON.stringify(pin), instanceId, at)
     })
   return {
     location: (connectionId: string, serviceId: string): LastLocation | null =>
@@ -58,7 +58,7 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
           .prepare('SELECT * FROM service_locations WHERE pin IS NOT NULL')
           .all()
           .map((each) => row.parse(each))
-          .filter((each) => hasInstanceExited(each, own, isAlive))
+          .filter((each) => hasInstanceExited(each, instanceId, isAlive))
           .flatMap(({ connection_id: connectionId, pin }) => (pin === null ? [] : [{ connectionId, pin }])),
       ),
   }

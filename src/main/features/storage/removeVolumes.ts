@@ -41,11 +41,11 @@ export async function removeVolumes(
         : ({ state: 'skipped', detail: 'Already removed' } as const)
     },
   }))
-  const [only] = targets
-  const isOne = new Set(targets.map(({ name }) => name)).size === 1
-  const name = isOne ? (only?.name ?? '') : pluralize(targets.length, 'volume')
+  const [firstTarget] = targets
+  const isSingleVolume = new Set(targets.map(({ name }) => name)).size === 1
+  const name = isSingleVolume ? (firstTarget?.name ?? '') : pluralize(targets.length, 'volume')
   return {
-    target: { kind: 'volume', id: isOne ? name : null, name },
+    target: { kind: 'volume', id: isSingleVolume ? name : null, name },
     follow: {
       kind: 'steps',
       run: (steps, stop) =>

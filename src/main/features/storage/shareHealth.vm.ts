@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import type { VolumeInventory } from '../../../shared/model/volume.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { scrape } from '../../server/metrics.ts'
+import { scrape } from '../../server/prometheus.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'
 import {

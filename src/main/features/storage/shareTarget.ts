@@ -67,8 +67,8 @@ export async function checkShareTarget(
     throw mountError(`the folder ${fix.folder} could not be created (${created.output})`, {
       hint: 'Create the folder on the server.',
     })
-  const again = await run(options, 'true')
-  if (!('status' in again)) throw mountError(again.cause)
+  const remountResult = await run(options, 'true')
+  if (!('status' in remountResult)) throw mountError(remountResult.cause)
   return { created: true }
 }
 
@@ -83,10 +83,14 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
     .filter(Boolean)
     .slice(isNfs ? 1 : 2)
   if (segments.some((segment) => segment === '.' || segment === '..')) return null
-  for (let missing = 0; missing <= Math.min(segments.length, MAX_MISSING_LEVELS); missing += 1) {
-    const folder = segments.slice(segments.length - missing).join('/')
+  for (
+    let missingLevels = 0;
+    missingLevels <= Math.min(segments.length, MAX_MISSING_LEVELS);
+    missingLevels += 1
+  ) {
+    const folder = segments.slice(segments.length - missingLevels).join('/')
     const parent = parentOptions(options, folder)
-    const found = missing === 0 ? null : await run(parent, isMissingScript(folder))
+    const found = missingLevels === 0 ? null : await run(parent, isMissingScript(folder))
     if (found !== null && 'status' in found)
       return found.status === 0 ? { kind: 'create-folder', parent: shareAddress(parent) ?? '', folder } : null
     if (triesNfs3 && 'status' in (await run(asNfs3(parent), 'true'))) return { kind: 'use-nfs3' }
@@ -117,10 +121,10 @@ function parentOptions(options: Options, folder: string): Options {
 }
 
 function asNfs3(options: Options): Options {
-  const kept = (options['o'] ?? '')
+  const otherOptions = (options['o'] ?? '')
     .split(',')
     .filter((option) => !/^(?:nfsvers|vers|minorversion)=/.test(option))
-  return { ...options, type: 'nfs', o: [...kept, 'nfsvers=3', 'nolock'].join(',') }
+  return { ...options, type: 'nfs', o: [...otherOptions, 'nfsvers=3', 'nolock'].join(',') }
 }
 
 const serverOf = (options: Options): string =>

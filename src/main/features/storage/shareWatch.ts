@@ -56,7 +56,7 @@ export class ShareWatch {
     const round = (this.#round += 1)
     const previous = this.#records
     this.#records = new Map()
-    const due = [...clusters()].flatMap(([connectionId, state]) => {
+    const dueNodes = [...clusters()].flatMap(([connectionId, state]) => {
       const isReady = (nodeId: string): boolean => state.nodes.get(nodeId)?.state === 'ready'
       const records = new Map([...(previous.get(connectionId) ?? [])].filter(([nodeId]) => isReady(nodeId)))
       this.#records.set(connectionId, records)
@@ -65,11 +65,12 @@ export class ShareWatch {
         .map((nodeId) => ({ connectionId, nodeId, records, tasks: tasksByNode.get(nodeId) ?? '' }))
         .filter(({ nodeId, tasks }) => isReady(nodeId) && isDue(records.get(nodeId), tasks, round))
     })
-    const lastRound = ({ records, nodeId }: (typeof due)[number]): number => records.get(nodeId)?.round ?? 0
-    const chosen = due.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
+    const lastRound = ({ records, nodeId }: (typeof dueNodes)[number]): number =>
+      records.get(nodeId)?.round ?? 0
+    const nodesToCheck = dueNodes.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
     const slots = new Semaphore(CONCURRENT_CHECKS)
     await Promise.all(
-      chosen.map(async ({ connectionId, nodeId, records, tasks }) => {
+      nodesToCheck.map(async ({ connectionId, nodeId, records, tasks }) => {
         const release = await slots.acquire(signal)
         try {
           const limit = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
@@ -77,8 +78,8 @@ export class ShareWatch {
         } catch {
           // A broken node connection is reported elsewhere, and says nothing about the node's shares.
           const { shares = [], failures = 0 } = records.get(nodeId) ?? {}
-          const kept = failures + 1 < MAX_FAILURES ? shares : []
-          records.set(nodeId, { tasks, round, shares: kept, failures: failures + 1 })
+          const retainedShares = failures + 1 < MAX_FAILURES ? shares : []
+          records.set(nodeId, { tasks, round, shares: retainedShares, failures: failures + 1 })
         } finally {
           release()
         }

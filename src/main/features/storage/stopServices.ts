@@ -196,7 +196,7 @@ export async function* returnToNode(
     if (checked === null) break
     const status = checked.value
     if (status.state === 'stopped') return
-    if (status.state === 'blocked') throw notStarted(pin, status.reason, tools)
+    if (status.state === 'blocked') throw notStartedError(pin, status.reason, tools)
     if (status.state === 'waiting') {
       reason = status.reason
       startingSince = null
@@ -214,10 +214,10 @@ export async function* returnToNode(
     }
     await pause(POLL_INTERVAL_MS, signal)
   }
-  throw notStarted(pin, reason, tools)
+  throw notStartedError(pin, reason, tools)
 }
 
-function notStarted(pin: Pin, reason: string, tools: StepTools): AppError {
+function notStartedError(pin: Pin, reason: string, tools: StepTools): AppError {
   const message = `${pin.name} failed to restart: ${reason}.`
   if (pin.constraints.length === 0)
     return new AppError('operation.failed', message, {

@@ -62,24 +62,24 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const read = async ({ connectionId, task }: TaskRef, signal: AbortSignal): Promise<unknown> =>
     inspectTask(await clusters.engine(connectionId, signal), task, signal)
   return {
-    inspect: async ({ of, ...asked }, { signal }) =>
+    inspect: async ({ of, ...taskRef }, { signal }) =>
       maskSharePasswords(
         of === 'task'
-          ? await read(asked, signal)
-          : await withContainer(asked, signal, ({ engine, id, name }) =>
+          ? await read(taskRef, signal)
+          : await withContainer(taskRef, signal, ({ engine, id, name }) =>
               requestJson(engine, { path: `/containers/${id}/json`, about: `container of ${name}` }, signal),
             ),
       ),
-    addresses: async (asked, { signal }) => taskAddresses(await read(asked, signal)),
-    processes: (asked, { signal }) =>
-      withContainer(asked, signal, (container) => listProcesses(container, signal)),
-    files: ({ path, ...asked }, { signal }) =>
-      withContainer(asked, signal, async (container) => {
+    addresses: async (taskRef, { signal }) => taskAddresses(await read(taskRef, signal)),
+    processes: (taskRef, { signal }) =>
+      withContainer(taskRef, signal, (container) => listProcesses(container, signal)),
+    files: ({ path, ...taskRef }, { signal }) =>
+      withContainer(taskRef, signal, async (container) => {
         const { files, missing } = await listFolder(container, normalizePath(path), signal)
         return { path: normalizePath(path), files: [...files], missing }
       }),
-    download: async function* ({ path, ...asked }, { signal, caller }) {
-      const container = await findTaskContainer(deps, asked.connectionId, asked.task, signal)
+    download: async function* ({ path, ...taskRef }, { signal, caller }) {
+      const container = await findTaskContainer(deps, taskRef.connectionId, taskRef.task, signal)
       let end = (_error: AppError | null): void => {}
       let outcome: AppError | null = new AppError('cancelled', 'Cancelled')
       // End the transfer at shutdown, so that a stalled client cannot delay it.
@@ -95,7 +95,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
             end = startTransfer(
               `Downloading ${normalizePath(path)} from ${container.name}`,
               {
-                connectionId: asked.connectionId,
+                connectionId: taskRef.connectionId,
                 what: 'task.download',
                 target: container.name,
                 text: `download ${normalizePath(path)}`,
@@ -114,11 +114,11 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
         end(outcome)
       }
     },
-    upload: async ({ folder, files, replace, ...asked }, { signal, caller }) => {
-      const { name, readOnly } = clusters.connection(asked.connectionId)
+    upload: async ({ folder, files, replace, ...taskRef }, { signal, caller }) => {
+      const { name, readOnly } = clusters.connection(taskRef.connectionId)
       if (readOnly)
         throw new AppError('connection.readOnly', `Cannot upload files because ${name} is read-only.`)
-      return withContainer(asked, signal, async (container) => {
+      return withContainer(taskRef, signal, async (container) => {
         let end = (_error: AppError | null): void => {}
         const options = { folder: normalizePath(folder), files, replace }
         const started = await uploads.start(container, options, (error) => end(error), signal)
@@ -126,7 +126,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
           const names = [...new Set(files.map((file) => firstSegmentOf(file.name)))]
           const more = names.length > MAX_AUDITED_NAMES ? ` and ${names.length - MAX_AUDITED_NAMES} more` : ''
           const text = `upload ${names.slice(0, MAX_AUDITED_NAMES).join(', ')}${more} to ${options.folder}`
-          const { connectionId } = asked
+          const { connectionId } = taskRef
           const entry = { connectionId, what: 'task.upload', target: container.name, text }
           end = startTransfer(`Uploading files to ${container.name}`, entry, caller)
           if (work.signal.aborted) await uploads.cancel(started.id)

@@ -10,7 +10,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Follower } from '../../core/actions/follower.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
@@ -82,8 +82,8 @@ export function previewReplacement(context: ServiceContext, reference: string): 
   const { localVolumes, hostPaths, written } = service.data
   const mayMove = !isGlobal && eligibleNodes(context.nodes.values(), service.constraints).length > 1
   // The data guard keeps a task with a local volume on its node.
-  const staysPut = localVolumes.some((volume) => written.includes(volume))
-  const nodeLocalData = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
+  const staysOnNode = localVolumes.some((volume) => written.includes(volume))
+  const nodeLocalData = mayMove && !staysOnNode ? [...localVolumes, ...hostPaths] : []
   const startsFirst = specFacts(context.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,
@@ -101,7 +101,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
         `Swarm starts a new task ${delay === 0 ? 'immediately' : `after ${delay} s`}.`,
         isGlobal
           ? `The new task also runs on ${node}.`
-          : staysPut
+          : staysOnNode
             ? ''
             : 'The new task can run on any eligible node.',
       ),

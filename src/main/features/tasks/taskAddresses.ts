@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
-const attached = z.object({
+const networkAttachmentsSchema = z.object({
   NetworksAttachments: list(
     z.object({
       Network: z.object({ Spec: z.object({ Name: text }).nullish() }).nullish(),
@@ -12,9 +12,10 @@ const attached = z.object({
 
 /** Returns the task's IP address on each network. `raw` is the response of GET /tasks/{id}. */
 export const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
-  parseRecord(attached, raw, 'this task').NetworksAttachments.flatMap(({ Network, Addresses }) =>
-    Addresses.map((address) => ({
-      network: Network?.Spec?.Name ?? '',
-      address: address.split('/')[0] ?? '',
-    })),
+  parseRecord(networkAttachmentsSchema, raw, 'this task').NetworksAttachments.flatMap(
+    ({ Network, Addresses }) =>
+      Addresses.map((address) => ({
+        network: Network?.Spec?.Name ?? '',
+        address: address.split('/')[0] ?? '',
+      })),
   )

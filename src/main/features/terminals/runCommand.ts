@@ -48,8 +48,8 @@ const argumentsOf = (command: ExecAction['command']): readonly string[] =>
 /** Throws only if the command was not started. Errors: `engine.notFound`, `engine.conflict`, `terminal.tooMany`, `ssh.*`. */
 export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandEnd> {
   const { getHost, container, command, user, workdir, timeoutMs } = options
-  const preparing = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
-  const engine = await (await getHost(preparing)).engine(preparing)
+  const setupSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const engine = await (await getHost(setupSignal)).engine(setupSignal)
   if (engine.hasCapacity?.() === false)
     throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
   const mark = randomBytes(12).toString('hex')
@@ -62,7 +62,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
     ...(workdir !== undefined && { WorkingDir: workdir }),
   }
   const path = `/containers/${encodeURIComponent(container)}/exec`
-  const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, preparing)
+  const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, setupSignal)
   signal.throwIfAborted()
 
   const started = { ...options, mark, execId: z.object({ Id: z.string() }).parse(created).Id }
@@ -97,8 +97,8 @@ async function waitForEnd(
   }
   if (!interrupt.aborted) started.onDisconnect()
   while (!interrupt.aborted) {
-    const limit = AbortSignal.any([interrupt, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
-    const state = await inspect(started, limit).catch(() => null)
+    const requestSignal = AbortSignal.any([interrupt, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const state = await inspect(started, requestSignal).catch(() => null)
     if (state?.Running === false) return { kind: 'disconnected', exitCode: state.ExitCode }
     await pause(RECONNECT_INTERVAL_MS, interrupt)
   }

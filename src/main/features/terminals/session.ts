@@ -73,9 +73,9 @@ export class Session {
 
   /** Starts a shell, replacing the current one. Resolves when the new shell exits. */
   async start(backend: TerminalBackend, shell: string): Promise<void> {
-    const before = this.#run
-    if (before !== null) {
-      void this.#end(before)
+    const previousRun = this.#run
+    if (previousRun !== null) {
+      void this.#end(previousRun)
       void this.#screen.write(RESET_SEQUENCE)
     }
     const run: Run = { backend, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
@@ -166,11 +166,11 @@ export class Session {
     const hasEnded = this.state.state === 'ended' || this.state.state === 'failed'
     // Closing the stream would leave the shell running in its container, so wait for the handshake to learn its PID.
     if (run.shell === null && pty !== null && !hasEnded) {
-      const isKnown = new Promise<void>((resolve) => {
+      const handshakeReceived = new Promise<void>((resolve) => {
         run.onShell = resolve
       })
       await Promise.race([
-        isKnown,
+        handshakeReceived,
         pty.ended.catch(() => null),
         pause(SCRIPT_TIMEOUT_MS, this.#events.lifetime),
       ])

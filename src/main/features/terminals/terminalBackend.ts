@@ -163,14 +163,14 @@ export const inspectExec = async (engine: Engine, id: string, signal: AbortSigna
 
 /** Extracts stdout from a multiplexed stream. Each frame has an 8-byte header with its stream and length. */
 async function readStdout(stream: AsyncIterable<unknown>): Promise<string> {
-  const pieces: Buffer[] = []
-  for await (const piece of stream) if (Buffer.isBuffer(piece)) pieces.push(piece)
-  const all = Buffer.concat(pieces)
+  const chunks: Buffer[] = []
+  for await (const chunk of stream) if (Buffer.isBuffer(chunk)) chunks.push(chunk)
+  const all = Buffer.concat(chunks)
   let text = ''
-  for (let at = 0; at + 8 <= all.length;) {
-    const length = all.readUInt32BE(at + 4)
-    if (all[at] === 1) text += all.toString('utf8', at + 8, at + 8 + length)
-    at += 8 + length
+  for (let offset = 0; offset + 8 <= all.length;) {
+    const length = all.readUInt32BE(offset + 4)
+    if (all[offset] === 1) text += all.toString('utf8', offset + 8, offset + 8 + length)
+    offset += 8 + length
   }
   return text
 }

@@ -7,7 +7,7 @@ import type { Terminal, TerminalSize, TerminalTarget } from '../../../shared/mod
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sessionRegistry.ts'
-import { findCurrentTask } from '../../core/state/currentTask.ts'
+import { findCurrentTask } from '../../core/state/findCurrentTask.ts'
 import { createContainerBackend, createNodeBackend, type TerminalBackend } from './terminalBackend.ts'
 import type { ScreenItem } from './screen.ts'
 import type { Session } from './session.ts'
@@ -135,16 +135,16 @@ export class Terminals {
   ): Promise<void> {
     const terminal = this.#get(id)
     this.#open.assertWritable(terminal.connectionId)
-    const wanted = { ...terminal.options, ...options }
+    const nextOptions = { ...terminal.options, ...options }
     const resolved = await this.#find(
-      { ...wanted, target: terminal.resolved.target },
+      { ...nextOptions, target: terminal.resolved.target },
       terminal.resolved.task,
       signal,
     )
     await terminal.session.hangUp()
-    terminal.options = wanted
+    terminal.options = nextOptions
     terminal.resolved = resolved
-    void terminal.session.start(resolved.backend, wanted.shell)
+    void terminal.session.start(resolved.backend, nextOptions.shell)
   }
 
   async close(id: string): Promise<void> {
@@ -172,17 +172,21 @@ export class Terminals {
     return terminal
   }
 
-  async #find(options: TerminalOptions, before: Task | null, signal: AbortSignal): Promise<ResolvedTarget> {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(RESOLVE_TIMEOUT_MS)])
+  async #find(
+    options: TerminalOptions,
+    previousTask: Task | null,
+    signal: AbortSignal,
+  ): Promise<ResolvedTarget> {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(RESOLVE_TIMEOUT_MS)])
     const { feed } = this.#deps.clusters.get(options.connectionId)
     // A task that has just started may not be in the cluster state yet.
     for (let waited = 0; ; waited += RETRY_INTERVAL_MS) {
-      const state = await feed.synced(limit)
+      const state = await feed.synced(deadline)
       try {
-        return this.#findIn(state, options, before)
+        return this.#findIn(state, options, previousTask)
       } catch (error) {
         if (waited >= MAX_RETRY_MS) throw error
-        await pause(RETRY_INTERVAL_MS, limit)
+        await pause(RETRY_INTERVAL_MS, deadline)
       }
     }
   }
@@ -190,7 +194,7 @@ export class Terminals {
   #findIn(
     state: ClusterState,
     { connectionId, target, user }: TerminalOptions,
-    before: Task | null,
+    previousTask: Task | null,
   ): ResolvedTarget {
     const hostProvider = (nodeId: string) => (each: AbortSignal) =>
       this.#deps.nodeLinks.host(connectionId, nodeId, each)
@@ -209,9 +213,9 @@ export class Terminals {
         }
       }
       case 'task': {
-        const task = findCurrentTask([...state.tasks.values()], target.id, before)
+        const task = findCurrentTask([...state.tasks.values()], target.id, previousTask)
         if (task === null)
-          throw new AppError('engine.notFound', `${before?.name ?? 'This task'} is no longer running.`)
+          throw new AppError('engine.notFound', `${previousTask?.name ?? 'This task'} is no longer running.`)
         const { id, name, nodeId, containerId } = task
         if (nodeId === null || containerId === null || task.phase !== 'running')
           throw new AppError(

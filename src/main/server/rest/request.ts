@@ -39,8 +39,8 @@ export const connectionQuery = z.object({ connection: z.string().optional() })
 
 /** Returns `?connection=ID`, or the ID of the only saved connection. */
 export async function resolveConnection({ query, client, signal }: RestRequest): Promise<string> {
-  const named = query.get('connection')
-  if (named !== null && named !== '') return named
+  const requestedId = query.get('connection')
+  if (requestedId !== null && requestedId !== '') return requestedId
   const [first, second] = await client.connections.list(undefined, { signal })
   if (first === undefined) throw new AppError('connection.notFound', 'There is no saved connection.')
   if (second !== undefined) {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { act, call } from './mappings.ts'
+import { act, call } from './routeMappings.ts'
 import { route } from './route.ts'
 import { routes } from './routes.ts'
 

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
-import { act, call } from './mappings.ts'
+import { act, call } from './routeMappings.ts'
 import { LONG_WAIT_SECONDS } from './operation.ts'
 import { route, type Route } from './route.ts'
 import * as actions from './handlers/actions.ts'
@@ -17,14 +17,14 @@ import * as images from './handlers/images.ts'
 import * as machines from './handlers/machines.ts'
 import * as metrics from './handlers/metrics.ts'
 import * as nodes from './handlers/nodes.ts'
-import * as objects from './handlers/objects.ts'
+import * as objects from './handlers/secretsAndConfigs.ts'
 import * as people from './handlers/people.ts'
 import * as services from './handlers/services.ts'
 import * as stacks from './handlers/stacks.ts'
 import * as volumes from './handlers/volumes.ts'
 
-const waits = { waitSeconds: LONG_WAIT_SECONDS }
-const onApp = { ...waits, precondition: apps.findApp }
+const longWaitOptions = { waitSeconds: LONG_WAIT_SECONDS }
+const appActionOptions = { ...longWaitOptions, precondition: apps.findApp }
 
 // prettier-ignore
 export const routes: readonly Route[] = [
@@ -98,7 +98,7 @@ export const routes: readonly Route[] = [
 
   route('GET', '/api/swarm/stacks', 'List stacks', call('stacks', 'list')),
   route('GET', '/api/swarm/stacks/:stack', 'Get a stack', call('stacks', 'get')),
-  route('DELETE', '/api/swarm/stacks/:stack', 'Remove a stack', act('stack.remove', waits)),
+  route('DELETE', '/api/swarm/stacks/:stack', 'Remove a stack', act('stack.remove', longWaitOptions)),
   route('POST', '/api/swarm/deploy-stack', 'Deploy a stack file', stacks.deploy),
 
   route('GET', '/api/swarm/secrets', 'List secrets', call('secrets', 'list')),
@@ -142,16 +142,16 @@ export const routes: readonly Route[] = [
   route('POST', '/api/apps', 'Build and deploy an app', apps.create),
   route('GET', '/api/apps/:app', 'Get an app with its commits and builds', apps.get),
   route('PATCH', '/api/apps/:app', 'Update the settings of an app', apps.update),
-  route('DELETE', '/api/apps/:app', 'Remove an app', act('app.remove', { ...onApp, ignoreBody: true })),
+  route('DELETE', '/api/apps/:app', 'Remove an app', act('app.remove', { ...appActionOptions, ignoreBody: true })),
   route('GET', '/api/apps/:app/builds/:build', 'Get a build log', apps.getBuildLog),
   route('POST', '/api/apps/:app/deploy', 'Deploy a commit', apps.redeploy),
   route('POST', '/api/apps/:app/switch', 'Switch to an earlier version', apps.runVersion('app.switch')),
   route('POST', '/api/apps/:app/beside', 'Start an earlier version as a canary', apps.runVersion('app.beside')),
-  route('POST', '/api/apps/:app/share', 'Set the traffic share of the canary', act('app.share', onApp)),
-  route('POST', '/api/apps/:app/settle', 'Promote or discard the canary', act('app.settle', onApp)),
+  route('POST', '/api/apps/:app/share', 'Set the traffic share of the canary', act('app.share', appActionOptions)),
+  route('POST', '/api/apps/:app/settle', 'Promote or discard the canary', act('app.settle', appActionOptions)),
   route('PUT', '/api/git-login', 'Save credentials for a Git server',
     call('apps', 'saveLogin', { body: z.object({ url: z.string(), username: z.string(), token: z.string() }), cancelable: true })),
   route('DELETE', '/api/git-login', 'Remove the credentials for a Git server', apps.removeGitCredentials),
-  route('PUT', '/api/proxy', 'Set up or update Traefik', act('app.proxy', waits)),
-  route('POST', '/api/swarm-registry', 'Set up the built-in registry', act('app.registry', waits)),
+  route('PUT', '/api/proxy', 'Set up or update Traefik', act('app.proxy', longWaitOptions)),
+  route('POST', '/api/swarm-registry', 'Set up the built-in registry', act('app.registry', longWaitOptions)),
 ]

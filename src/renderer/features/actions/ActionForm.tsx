@@ -15,7 +15,7 @@ import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
 import type { TriggerValues } from '../automation/useTrigger.ts'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
-import { DataRiskNotice, unlessDataRisk, useDataConsent } from './DataRiskNotice.tsx'
+import { DataRiskNotice, omitDataRiskError, useDataConsent } from './DataRiskNotice.tsx'
 import { UnattendedNotice } from './UnattendedNotice.tsx'
 import { useDialogBlock } from './useBlocked.ts'
 import { StackFileChoice } from './StackFileChoice.tsx'
@@ -77,16 +77,16 @@ export function ActionForm(props: ActionFormProps) {
     afterError,
     hasField = children !== undefined,
   } = props
-  const later = useSaveAsRule(connectionId, onClose)
-  const { isEditing } = later
+  const ruleSaver = useSaveAsRule(connectionId, onClose)
+  const { isEditing } = ruleSaver
   const [changesFile, setChangesFile] = useState(
     !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
   )
-  const [wanted, known] = useMemo(
+  const [previewActions, known] = useMemo(
     () => [withStackFile(actions, changesFile), withStackFile(keptAs, changesFile)],
     [actions, keptAs, changesFile],
   )
-  const { kind } = later.trigger.values
+  const { kind } = ruleSaver.trigger.values
   const mayRepeatAll = actions.every(mayRepeat)
   const prepared = typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now')
   const {
@@ -94,7 +94,7 @@ export function ActionForm(props: ActionFormProps) {
     isCurrent,
     error,
     retry,
-  } = usePreview(connectionId, wanted, prepared && !settling, known)
+  } = usePreview(connectionId, previewActions, prepared && !settling, known)
   const preview = prepared ? latestPreview : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
@@ -104,10 +104,13 @@ export function ActionForm(props: ActionFormProps) {
   const { onLater } = props
   useEffect(() => onLater?.(isLater), [onLater, isLater])
   // With autoscaling, the replica count is not known in advance.
-  const isByLoad = isLater && kind === 'load'
-  const title = isByLoad
+  const isAutoscaling = isLater && kind === 'load'
+  const title = isAutoscaling
     ? `Scale ${targetOf(actions[0])} by load`
-    : ((isLater ? later.ruleName : null) ?? preview?.title ?? props.provisional ?? provisionalTitle(actions))
+    : ((isLater ? ruleSaver.ruleName : null) ??
+      preview?.title ??
+      props.provisional ??
+      provisionalTitle(actions))
   useEffect(() => {
     onTitle?.(title)
     // Run only when the title changes, not for a new callback.
@@ -116,7 +119,7 @@ export function ActionForm(props: ActionFormProps) {
 
   const isPreviewPending = settling || !isCurrent
   const consent = useDataConsent(preview?.dataRisks, run.error)
-  const refusal = unlessDataRisk(run.error) ?? later.error ?? error
+  const refusal = omitDataRiskError(run.error) ?? ruleSaver.error ?? error
   const recheck = () => {
     run.reset()
     onRecheck?.()
@@ -130,15 +133,16 @@ export function ActionForm(props: ActionFormProps) {
   return (
     <ConfirmForm
       onClose={onClose}
-      onConfirm={(typed) => {
-        const sent = preview?.stackFile === undefined ? actions : withStackFile(actions, changesFile)
-        if (isLater) later.save(preview?.confirm ?? props.confirm, props.ruleActions ?? sent)
-        else run.run(sent.map((each) => consent.apply(withTypedName(each, typed))))
+      onConfirm={(typedName) => {
+        const submittedActions =
+          preview?.stackFile === undefined ? actions : withStackFile(actions, changesFile)
+        if (isLater) ruleSaver.save(preview?.confirm ?? props.confirm, props.ruleActions ?? submittedActions)
+        else run.run(submittedActions.map((each) => consent.apply(withTypedName(each, typedName))))
       }}
       intro={preview?.intro}
       changed={preview?.settings?.changed ?? []}
-      consequences={isByLoad ? [] : (preview?.consequences ?? [])}
-      commands={isByLoad ? [] : (preview?.commands ?? [])}
+      consequences={isAutoscaling ? [] : (preview?.consequences ?? [])}
+      commands={isAutoscaling ? [] : (preview?.commands ?? [])}
       typedName={isEditing ? null : (preview?.typedName ?? null)}
       note={
         isEditing
@@ -149,7 +153,7 @@ export function ActionForm(props: ActionFormProps) {
       }
       confirm={isEditing ? 'Apply' : isLater ? 'Create rule' : (preview?.confirm ?? props.confirm)}
       destructive={!isLater && (preview?.destructive ?? false)}
-      busy={run.busy || later.busy}
+      busy={run.busy || ruleSaver.busy}
       blocked={isEditing ? null : blocked}
       waiting={
         // A rule stays editable while its cluster is unreachable, so editing does not wait for the preview.
@@ -159,7 +163,7 @@ export function ActionForm(props: ActionFormProps) {
             isPreviewPending ||
             preview === null ||
             error !== null ||
-            (isLater ? later.trigger.when === null : consent.isMissing)
+            (isLater ? ruleSaver.trigger.when === null : consent.isMissing)
       }
       pending={prepared && !held && (isEditing ? settling : isPreviewPending && (settling || error === null))}
       error={refusal}
@@ -179,7 +183,7 @@ export function ActionForm(props: ActionFormProps) {
       <DataRiskNotice connectionId={connectionId} consent={consent} isRule={isLater} />
       {canSchedule && !isEditing && (preview !== null || !prepared) && (
         <TriggerPicker
-          trigger={later.trigger}
+          trigger={ruleSaver.trigger}
           scaleTarget={
             actions.length === 1 && actions[0].kind === 'service.scale'
               ? { connectionId, service: actions[0].service }
@@ -240,10 +244,10 @@ export function useRunActions(
   const client = useClient()
   const [state, setState] = useState(idle)
 
-  const runAfter = async (actions: readonly ActionInput[], before: readonly Operation[]) => {
-    const accepted = [...before]
+  const runRemaining = async (actions: readonly ActionInput[], alreadyAccepted: readonly Operation[]) => {
+    const accepted = [...alreadyAccepted]
     for (const [index, action] of actions.entries()) {
-      if (index < before.length) continue
+      if (index < alreadyAccepted.length) continue
       try {
         accepted.push(await client.actions.run({ connectionId, action }))
       } catch (error) {
@@ -264,7 +268,7 @@ export function useRunActions(
     errorTitle: state.errorTitle,
     run: (actions) => {
       setState({ ...state, busy: true, error: null, errorTitle: undefined })
-      void runAfter(actions, state.accepted)
+      void runRemaining(actions, state.accepted)
     },
     reset: () => setState({ ...state, error: null, errorTitle: undefined }),
   }
@@ -311,17 +315,17 @@ export function usePreview(
   }
   useClusterChange(useLiveCluster(connectionId), enabled, refetch)
   const previews = results.flatMap((result) => result.data ?? [])
-  const failed = results.find((result) => result.error !== null)
+  const failedQuery = results.find((result) => result.error !== null)
   const signature = previews.map((each) => each.asOf).join()
   // Depend on the previews' timestamps, so that the merged preview keeps its identity between renders.
   // oxlint-disable-next-line react/exhaustive-deps
   const merged = useMemo(() => mergePreviews(actions, previews), [actions, signature, previews.length])
-  const [last, setLast] = useState<ActionPreview | null>(null)
-  if (merged !== null && merged !== last) setLast(merged)
+  const [lastPreview, setLastPreview] = useState<ActionPreview | null>(null)
+  if (merged !== null && merged !== lastPreview) setLastPreview(merged)
   return {
-    preview: merged ?? last,
+    preview: merged ?? lastPreview,
     isCurrent: merged !== null,
-    error: failed === undefined ? null : errorData(failed.error),
+    error: failedQuery === undefined ? null : errorData(failedQuery.error),
     retry: () => void refetch(),
   }
 }
@@ -337,9 +341,9 @@ function useClusterChange(store: ClusterStore | null, enabled: boolean, onChange
     }
     let known = objects()
     let timer: ReturnType<typeof setTimeout> | null = null
-    let isOpen = true
+    let isSubscribed = true
     const check = (): void => {
-      if (!isOpen || timer !== null || objects().every((each, index) => each === known[index])) return
+      if (!isSubscribed || timer !== null || objects().every((each, index) => each === known[index])) return
       timer = setTimeout(() => {
         known = objects()
         void notify().finally(() => {
@@ -350,7 +354,7 @@ function useClusterChange(store: ClusterStore | null, enabled: boolean, onChange
     }
     const unsubscribe = store.subscribe(check)
     return () => {
-      isOpen = false
+      isSubscribed = false
       unsubscribe()
       if (timer !== null) clearTimeout(timer)
     }

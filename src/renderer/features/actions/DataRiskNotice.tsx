@@ -21,15 +21,17 @@ export interface DataConsent {
 
 /** @param refusal the error from the last attempt, which may list risks that the preview did not detect */
 export function useDataConsent(
-  previewed: readonly DataRisk[] | undefined,
+  previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
   // The error's list of risks is never refetched, so track which risks the user has fixed by pinning a service.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
-  const refused = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
+  const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
   )
-  const risks = [...new Map([...(previewed ?? []), ...refused].map((risk) => [risk.text, risk])).values()]
+  const risks = [
+    ...new Map([...(previewRisks ?? []), ...errorRisks].map((risk) => [risk.text, risk])).values(),
+  ]
   const key = risks.map(({ text }) => text).join('\n')
   // If the list of risks changes, the user must confirm again.
   const [acceptedKey, setAcceptedKey] = useState<string | null>(null)
@@ -45,7 +47,7 @@ export function useDataConsent(
 }
 
 /** Filters out `data.atRisk` errors, because DataRiskNotice already shows them. */
-export const unlessDataRisk = (error: AppErrorData | null): AppErrorData | null =>
+export const omitDataRiskError = (error: AppErrorData | null): AppErrorData | null =>
   error?.code === 'data.atRisk' ? null : error
 
 interface DataRiskNoticeProps {

@@ -34,13 +34,13 @@ export function DraftActionForm({
     // oxlint-disable-next-line react/exhaustive-deps
     [serialized],
   )
-  const [settled] = useDebouncedValue(current, TYPING_DELAY_MS)
+  const [debouncedActions] = useDebouncedValue(current, TYPING_DELAY_MS)
   return (
     <ActionForm
       {...props}
-      {...settled}
+      {...debouncedActions}
       isReady={isReady && action !== placeholderAction}
-      settling={settled !== current}
+      settling={debouncedActions !== current}
     />
   )
 }

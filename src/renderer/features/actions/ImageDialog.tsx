@@ -12,7 +12,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { UpgradeButton } from '../databases/UpgradeButton.tsx'
 import { ActionForm } from './ActionForm.tsx'
-import { withoutFrom } from './withoutFrom.ts'
+import { withoutPreconditions } from './withoutPreconditions.ts'
 
 type ChangeImage = Extract<ActionInput, { readonly kind: 'service.image' }>
 
@@ -42,33 +42,39 @@ export interface ImageDialogProps {
 }
 
 export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
-  const [wanted, setWanted] = useState<Actions>([withDefaults(all[0]), ...all.slice(1).map(withDefaults)])
-  const [primary] = wanted
-  const isOne = wanted.length === 1
+  const [baseActions, setBaseActions] = useState<Actions>([
+    withDefaults(all[0]),
+    ...all.slice(1).map(withDefaults),
+  ])
+  const [firstAction] = baseActions
+  const isSingleService = baseActions.length === 1
   // The actions of a saved rule may have different options, so override only the options that the user changes.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
-    initial: { image: primary.image, choices: noChoices },
+    initial: { image: firstAction.image, choices: noChoices },
     validate: (values) => validate(imageField, values),
   })
   const { choices } = form.values
-  const { newest, withRegistryAuth = false } = { ...primary, ...choices }
+  const { newest, withRegistryAuth = false } = { ...firstAction, ...choices }
   const isByVersion = newest === 'patch' || newest === 'minor'
-  const [settled] = useDebouncedValue(form.data?.image ?? primary.image, 300)
+  const [debouncedImage] = useDebouncedValue(form.data?.image ?? firstAction.image, 300)
   const actions = useMemo<Actions>(() => {
-    const [first, ...others] = wanted
-    return [{ ...first, image: settled, ...choices }, ...others.map((each) => ({ ...each, ...choices }))]
-  }, [wanted, settled, choices])
-  const offersVersions = isByVersion || wanted.some(({ image }) => hasVersion.test(withoutDigest(image)))
-  const changeTyped = (image: string) => {
-    const isCurrentTag = primary.newest !== undefined && image.trim() === primary.image
+    const [first, ...others] = baseActions
+    return [
+      { ...first, image: debouncedImage, ...choices },
+      ...others.map((each) => ({ ...each, ...choices })),
+    ]
+  }, [baseActions, debouncedImage, choices])
+  const offersVersions = isByVersion || baseActions.some(({ image }) => hasVersion.test(withoutDigest(image)))
+  const handleImageChange = (image: string) => {
+    const isCurrentTag = firstAction.newest !== undefined && image.trim() === firstAction.image
     form.set({ image, choices: { ...choices, newest: isCurrentTag ? 'build' : undefined } })
   }
   const chooseVersion = (value: string | null) => {
     const chosen = value === 'build' || value === 'patch' || value === 'minor' ? value : undefined
     // The "newest" options ignore the Image field, so reset the field to the current image.
     form.set({
-      ...(chosen !== undefined && { image: primary.image }),
+      ...(chosen !== undefined && { image: firstAction.image }),
       choices: { ...choices, newest: chosen },
     })
   }
@@ -79,17 +85,17 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
     <ActionForm
       {...common}
       actions={actions}
-      confirm={isOne ? `Change image of ${primary.service}` : 'Update images'}
+      confirm={isSingleService ? `Change image of ${firstAction.service}` : 'Update images'}
       isReady={form.isValid}
-      settling={form.isValid && settled !== form.data?.image}
-      onRecheck={() => setWanted(withoutFrom(wanted))}
+      settling={form.isValid && debouncedImage !== form.data?.image}
+      onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
       afterError={offerUpgrade}
     >
-      {isOne && (
+      {isSingleService && (
         <TextInput
           label="Image"
           {...form.text('image')}
-          onChange={(event) => changeTyped(event.currentTarget.value)}
+          onChange={(event) => handleImageChange(event.currentTarget.value)}
           disabled={isByVersion}
           {...monoText}
           data-autofocus
@@ -98,7 +104,9 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
       <Select
         label="Version"
         data={versions.filter(({ value }) =>
-          value === 'exact' ? isOne || primary.newest === undefined : value === 'build' || offersVersions,
+          value === 'exact'
+            ? isSingleService || firstAction.newest === undefined
+            : value === 'build' || offersVersions,
         )}
         value={newest ?? 'exact'}
         onChange={chooseVersion}

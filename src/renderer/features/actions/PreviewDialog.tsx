@@ -3,7 +3,7 @@ import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from './ActionForm.tsx'
 import { provisionalTitle } from './actionLabels.ts'
-import { withoutFrom } from './withoutFrom.ts'
+import { withoutPreconditions } from './withoutPreconditions.ts'
 
 export interface PreviewDialogProps {
   readonly connectionId: string
@@ -19,7 +19,7 @@ export function PreviewDialog({ actions: initial, ...common }: PreviewDialogProp
       {...common}
       actions={actions}
       confirm={provisionalTitle(actions)}
-      onRecheck={() => setActions(withoutFrom(actions))}
+      onRecheck={() => setActions(withoutPreconditions(actions))}
     />
   )
 }

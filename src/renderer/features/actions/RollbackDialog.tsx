@@ -41,7 +41,7 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
       client.cluster.events({ connectionId, name: service?.name, limit: 300 }, { signal }),
     enabled: service !== undefined,
   }).data
-  const older =
+  const olderImages =
     service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
   const [image, setImage] = useState('')
   const [chosen, setChosen] = useState<readonly [ActionInput]>([action])
@@ -54,12 +54,12 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
     ])
   }
   return (
-    <ActionForm {...common} actions={chosen} confirm="Roll back" hasField={older.length > 0}>
-      {older.length > 0 && (
+    <ActionForm {...common} actions={chosen} confirm="Roll back" hasField={olderImages.length > 0}>
+      {olderImages.length > 0 && (
         <Radio.Group label="Roll back to" value={image} onChange={choose}>
           <Stack gap={4} mt={4}>
             <Radio value="" label="The previous version, with all its settings" data-autofocus />
-            {older.map((each) => (
+            {olderImages.map((each) => (
               <Radio
                 key={each.image}
                 value={each.image}

@@ -5,10 +5,10 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from './ActionForm.tsx'
-import { groupName, targetOf } from './actionLabels.ts'
+import { formatBulkTargets, targetOf } from './actionLabels.ts'
 import { parseReplicas } from './replicasField.ts'
 import { useScaleBack } from './useScaleBack.tsx'
-import { withoutFrom } from './withoutFrom.ts'
+import { withoutPreconditions } from './withoutPreconditions.ts'
 
 type Scale = Extract<ActionInput, { readonly kind: 'service.scale' }>
 
@@ -21,16 +21,19 @@ export interface ScaleDialogProps {
 
 /** Scales one or more services to the same replica count. */
 export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogProps) {
-  const [wanted, setWanted] = useState(initialActions)
+  const [baseActions, setBaseActions] = useState(initialActions)
   const initial: { readonly replicas: string | number } = { replicas: initialActions[0].replicas }
   const form = useFormState({ initial, validate: ({ replicas }) => parseReplicas(replicas) })
-  const [settled] = useDebouncedValue(form.data ?? wanted[0].replicas, 150)
+  const [debouncedReplicas] = useDebouncedValue(form.data ?? baseActions[0].replicas, 150)
   const actions = useMemo<readonly [Scale, ...Scale[]]>(() => {
-    const [first, ...rest] = wanted
-    return [{ ...first, replicas: settled }, ...rest.map((each) => ({ ...each, replicas: settled }))]
-  }, [wanted, settled])
+    const [first, ...rest] = baseActions
+    return [
+      { ...first, replicas: debouncedReplicas },
+      ...rest.map((each) => ({ ...each, replicas: debouncedReplicas })),
+    ]
+  }, [baseActions, debouncedReplicas])
   const scaleBack = useScaleBack(common.connectionId)
-  const name = actions.length === 1 ? targetOf(actions[0]) : groupName(actions)
+  const name = actions.length === 1 ? targetOf(actions[0]) : formatBulkTargets(actions)
   return (
     <ActionForm
       {...common}
@@ -39,14 +42,14 @@ export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogP
       isReady={(isLater) =>
         form.isValid &&
         (isLater || scaleBack.isReady) &&
-        (isLater || !(actions.length === 1 && form.data === wanted[0].from))
+        (isLater || !(actions.length === 1 && form.data === baseActions[0].from))
       }
-      settling={settled !== form.data}
-      onAccepted={(done) => {
-        scaleBack.save(done)
+      settling={debouncedReplicas !== form.data}
+      onAccepted={(operations) => {
+        scaleBack.save(operations)
         common.onClose()
       }}
-      onRecheck={() => setWanted(withoutFrom(wanted))}
+      onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ kind }) =>
         kind !== 'load' && (

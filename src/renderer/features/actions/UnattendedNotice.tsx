@@ -13,7 +13,7 @@ interface UnattendedNoticeProps {
 
 export function UnattendedNotice({ connectionId, risks }: UnattendedNoticeProps) {
   const client = useClient()
-  const prevent = useMutation({
+  const enableRollback = useMutation({
     mutationFn: async () => {
       for (const { action } of risks) await client.actions.run({ connectionId, action })
     },
@@ -25,7 +25,12 @@ export function UnattendedNotice({ connectionId, risks }: UnattendedNoticeProps)
       tone="warn"
       title="This update will run unattended"
       actions={
-        <Button size="xs" variant="default" loading={prevent.isPending} onClick={() => prevent.mutate()}>
+        <Button
+          size="xs"
+          variant="default"
+          loading={enableRollback.isPending}
+          onClick={() => enableRollback.mutate()}
+        >
           Set up rollback
         </Button>
       }

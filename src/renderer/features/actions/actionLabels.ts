@@ -38,16 +38,16 @@ const namesOf = (names: readonly string[], noun: string): string =>
 /** The dialog title until the preview loads, such as `Restart shop_api` or `Restart 3 services`. */
 export function provisionalTitle(actions: readonly [ActionInput, ...ActionInput[]]): string {
   const [first] = actions
-  return `${verbOf(first)} ${actions.length === 1 ? targetOf(first) : groupName(actions)}`
+  return `${verbOf(first)} ${actions.length === 1 ? targetOf(first) : formatBulkTargets(actions)}`
 }
 
 /** Describes the targets of a bulk action, such as `3 services`. */
-export const groupName = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
+export const formatBulkTargets = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
   `${actions.length} ${actions[0].kind.replace(/\..*/, '')}s`
 
 /** The button label for a bulk action, as in `Restart 3 services`. */
-export const groupVerb = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
-  `${verbOf(actions[0])} ${groupName(actions)}`
+export const formatBulkLabel = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
+  `${verbOf(actions[0])} ${formatBulkTargets(actions)}`
 
 /** Merges the previews of several actions, and prefixes each consequence with its target's name. */
 export function mergePreviews(
@@ -64,7 +64,7 @@ export function mergePreviews(
   const files = previews.flatMap((preview) => preview.stackFile ?? [])
   const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
   return {
-    title: `${groupVerb(actions)}?`,
+    title: `${formatBulkLabel(actions)}?`,
     intro: `${formatList(names)}.`,
     consequences: deduplicate(
       previews.flatMap((preview, index) =>
@@ -75,9 +75,9 @@ export function mergePreviews(
       ),
     ),
     commands: previews.flatMap((preview) => preview.commands),
-    confirm: groupVerb(actions),
+    confirm: formatBulkLabel(actions),
     destructive: previews.some((preview) => preview.destructive),
-    typedName: previews.some((preview) => preview.typedName !== null) ? groupName(actions) : null,
+    typedName: previews.some((preview) => preview.typedName !== null) ? formatBulkTargets(actions) : null,
     note: previews.some((preview) => preview.note === null) ? null : first.note,
     dataRisks: previews.flatMap((preview) => preview.dataRisks ?? []),
     unattended: previews.flatMap((preview) => preview.unattended ?? []),

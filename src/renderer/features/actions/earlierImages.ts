@@ -18,11 +18,11 @@ export function findEarlierImages(events: readonly SwarmEvent[], current: string
       return type === 'service' && action === 'update' && isChange
     })
     .toReversed()
-  const before = updates[0]?.attributes['image.old'] ?? current
+  const previousImage = updates[0]?.attributes['image.old'] ?? current
   const found = new Map<string, EarlierImage>()
   for (const { at, attributes } of updates) {
     const image = attributes['image.old']
-    if (image === undefined || image === current || image === before || found.has(image)) continue
+    if (image === undefined || image === current || image === previousImage || found.has(image)) continue
     found.set(image, { image, until: at })
   }
   return [...found.values()]

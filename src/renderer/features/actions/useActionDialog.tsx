@@ -12,7 +12,7 @@ import { RoleDialog } from '../nodes/RoleDialog.tsx'
 import { ExecDialog } from '../terminals/ExecDialog.tsx'
 import { ImageDialog } from './ImageDialog.tsx'
 import { PreviewDialog } from './PreviewDialog.tsx'
-import { RemoveWithVolumes } from './RemoveWithVolumes.tsx'
+import { RemoveWithVolumesDialog } from './RemoveWithVolumesDialog.tsx'
 import { RollbackDialog } from './RollbackDialog.tsx'
 import { ScaleDialog } from './ScaleDialog.tsx'
 import { provisionalTitle } from './actionLabels.ts'
@@ -75,7 +75,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
     return <RebalanceDialog {...common} action={first} />
   }
   if ((first.kind === 'stack.remove' || first.kind === 'app.remove') && rest.length === 0) {
-    return <RemoveWithVolumes {...common} action={first} />
+    return <RemoveWithVolumesDialog {...common} action={first} />
   }
   if (first.kind === 'node.drain') {
     return <DrainDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />

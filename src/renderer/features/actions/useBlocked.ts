@@ -26,7 +26,7 @@ export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAcce
   return role === 'operator' && getAffectedResources(actions) === null ? 'cluster' : role
 }
 
-const blocks: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string | null>> = {
+const blockedReasonSelectors: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string | null>> = {
   viewer: (state) => getBlockedReason(state, 'viewer'),
   operator: (state) => getBlockedReason(state, 'operator'),
   cluster: (state) => getBlockedReason(state, 'cluster'),
@@ -34,9 +34,9 @@ const blocks: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string
 }
 
 /** Returns why changes are blocked, or null if they are allowed. */
-export function useBlocked(needed: RequiredAccess = 'operator'): string | null {
+export function useBlocked(requiredAccess: RequiredAccess = 'operator'): string | null {
   const transport = useTransportStatus()
-  const reason = useClusterSelect(blocks[needed])
+  const reason = useClusterSelect(blockedReasonSelectors[requiredAccess])
   return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
@@ -80,20 +80,20 @@ export const useRoleBlock = (): string | null =>
   useClusterSelect(({ connection: { role } }) => (role === 'viewer' ? formatRequiredRole('operator') : null))
 
 /** Checks the role for app-wide changes, such as editing the cluster list. */
-export function useGlobalRoleBlock(needed: Role = 'admin'): string | null {
+export function useGlobalRoleBlock(requiredAccess: Role = 'admin'): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
-  return data === undefined || mayAct(data.role, needed)
+  return data === undefined || mayAct(data.role, requiredAccess)
     ? null
-    : `${formatRequiredRole(needed)} for all clusters`
+    : `${formatRequiredRole(requiredAccess)} for all clusters`
 }
 
 export function getBlockedReason(
   { connection, link, problem }: Pick<ClusterSnapshot, 'connection' | 'link' | 'problem'>,
-  needed: RequiredAccess = 'operator',
+  requiredAccess: RequiredAccess = 'operator',
 ): string | null {
-  const role = needed === 'cluster' ? 'operator' : needed
+  const role = requiredAccess === 'cluster' ? 'operator' : requiredAccess
   if (connection.role !== undefined && !mayAct(connection.role, role)) return formatRequiredRole(role)
-  if (needed === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
+  if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
   if (connection.readOnly) return 'This connection is read-only'
   switch (link.state) {
     case 'connected':

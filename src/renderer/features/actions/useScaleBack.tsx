@@ -16,19 +16,19 @@ interface ScaleBack {
   /** The field is empty or holds a valid time. */
   readonly isReady: boolean
   /** Creates rules that undo these scale operations at the entered time. */
-  readonly save: (done: readonly Operation[]) => void
+  readonly save: (operations: readonly Operation[]) => void
 }
 
 export function useScaleBack(connectionId: string): ScaleBack {
   const client = useClient()
-  const [typed, setTyped] = useState('')
-  const [text] = useDebouncedValue(typed.trim(), SCHEDULE_DEBOUNCE_MS)
+  const [input, setInput] = useState('')
+  const [text] = useDebouncedValue(input.trim(), SCHEDULE_DEBOUNCE_MS)
   const parsed = useQuery({ ...scheduleQuery(client, text, localTimeZone), enabled: text !== '' })
-  const isParsed = text === typed.trim() && parsed.data !== undefined
+  const isParsed = text === input.trim() && parsed.data !== undefined
   const error = text === '' || parsed.error === null ? null : errorData(parsed.error)
   const [next] = parsed.data?.next ?? []
   return {
-    isReady: typed.trim() === '' || isParsed,
+    isReady: input.trim() === '' || isParsed,
     field: (
       <TextInput
         label="Scale back at"
@@ -37,22 +37,24 @@ export function useScaleBack(connectionId: string): ScaleBack {
         description={
           isParsed && text !== '' && next !== undefined && `on ${formatDay(next)} (${localTimeZone})`
         }
-        value={typed}
-        onChange={(event) => setTyped(event.currentTarget.value)}
+        value={input}
+        onChange={(event) => setInput(event.currentTarget.value)}
         error={error !== null && `${error.message} ${error.hint}`}
         spellCheck={false}
         autoComplete="off"
       />
     ),
-    save: (done) => {
+    save: (operations) => {
       if (text === '' || parsed.data === undefined) return
       const { next: _, ...schedule } = parsed.data
-      for (const { undo } of done) {
+      for (const { undo } of operations) {
         if (undo?.kind !== 'service.scale') continue
-        const { from: __, ...back } = undo
-        const name = `Scale ${back.service} back to ${back.replicas}`
+        const { from: __, ...undoAction } = undo
+        const name = `Scale ${undoAction.service} back to ${undoAction.replicas}`
         const when = { kind: 'schedule', ...schedule, once: true } as const
-        client.automation.add({ connectionId, name, on: true, when, actions: [back] }).catch(notifyError)
+        client.automation
+          .add({ connectionId, name, on: true, when, actions: [undoAction] })
+          .catch(notifyError)
       }
     },
   }

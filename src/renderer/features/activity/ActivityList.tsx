@@ -30,13 +30,13 @@ export interface ActivityListProps {
 
 export function ActivityList({ connectionId, service, show = 'all', typed = '', empty }: ActivityListProps) {
   const [params] = useSearchParams()
-  const at = getLinkedTime(params)
+  const linkedTime = getLinkedTime(params)
   // A chart marker can link to an old change, so load as much as possible.
-  const [limit, setLimit] = useState(at === null ? INITIAL_LIMIT : MAX_LIMIT)
+  const [limit, setLimit] = useState(linkedTime === null ? INITIAL_LIMIT : MAX_LIMIT)
   const { events, error } = useEvents(connectionId, limit, service?.name)
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
   const entries = audit.data
-  const shown = useMemo(() => {
+  const visibleEntries = useMemo(() => {
     const all = buildTimeline(events ?? [], entries ?? [], show, typed)
     return service === undefined ? all : filterByService(all, service.name, service.stack)
   }, [events, entries, show, typed, service])
@@ -54,8 +54,11 @@ export function ActivityList({ connectionId, service, show = 'all', typed = '', 
           onRetry={() => void audit.refetch()}
         />
       )}
-      {shown.length > 0 && <Timeline moments={shown} connectionId={connectionId} at={at} />}
-      {shown.length === 0 && (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}
+      {visibleEntries.length > 0 && (
+        <Timeline moments={visibleEntries} connectionId={connectionId} at={linkedTime} />
+      )}
+      {visibleEntries.length === 0 &&
+        (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}
       {hasMore && (
         <div className={classes.more}>
           <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>

@@ -19,12 +19,12 @@ export function ActivityPage() {
   const [params, setParams] = useSearchParams()
   const show = typeOptions.find((each) => each.value === params.get('show'))?.value ?? 'all'
   const filterText = params.get('filter') ?? ''
-  const set = (key: string, value: string) =>
+  const setParam = (key: string, value: string) =>
     setParams(
-      (before) => {
-        if (value === '' || value === 'all') before.delete(key)
-        else before.set(key, value)
-        return before
+      (nextParams) => {
+        if (value === '' || value === 'all') nextParams.delete(key)
+        else nextParams.set(key, value)
+        return nextParams
       },
       { replace: true },
     )
@@ -39,12 +39,12 @@ export function ActivityPage() {
           placeholder="Filter"
           leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
           value={filterText}
-          onChange={(event) => set('filter', event.currentTarget.value)}
+          onChange={(event) => setParam('filter', event.currentTarget.value)}
         />
         <SegmentedControl
           aria-label="Activity type"
           value={show}
-          onChange={(value) => set('show', value)}
+          onChange={(value) => setParam('show', value)}
           data={typeOptions.map((each) => ({ ...each }))}
         />
       </div>

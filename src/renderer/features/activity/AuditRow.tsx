@@ -18,14 +18,14 @@ export interface AuditRowProps {
 
 export function AuditRow({ entry, withCluster = false, isCurrent = false, children }: AuditRowProps) {
   const { status, word } = auditStatus(entry)
-  const isAboutItself = entry.target === entry.connectionName
+  const targetsCluster = entry.target === entry.connectionName
   return (
     <li className={classes.row} aria-current={isCurrent || undefined} tabIndex={isCurrent ? -1 : undefined}>
       <StatusGlyph status={status} size={14} label={word} />
       <span className={classes.time}>
         <RelativeTime at={entry.at} />
       </span>
-      {withCluster && !isAboutItself && entry.connectionName !== '' && (
+      {withCluster && !targetsCluster && entry.connectionName !== '' && (
         <span className={classes.cluster}>{entry.connectionName}</span>
       )}
       <span className={classes.what} title={entry.command ?? undefined}>

@@ -62,13 +62,13 @@ const stackNames = ({ services }: ClusterSnapshot): string =>
     .join(' ')
 
 export function useTimelineRows(moments: readonly TimelineEntry[]): readonly TimelineRow[] {
-  const running = useClusterSelect(stackNames)
+  const currentStacks = useClusterSelect(stackNames)
   return useMemo(() => {
-    const deployed = moments.flatMap((item) =>
+    const deployedStacks = moments.flatMap((item) =>
       item.kind === 'deed' && item.entry.what.startsWith('stack.') ? [item.entry.target] : [],
     )
-    return timelineRows(moments, new Set([...running.split(' '), ...deployed]))
-  }, [moments, running])
+    return timelineRows(moments, new Set([...currentStacks.split(' '), ...deployedStacks]))
+  }, [moments, currentStacks])
 }
 
 export const keyOf = (item: TimelineEntry): string | number =>
@@ -85,12 +85,12 @@ export function TimelineItem({ row: { head, details }, connectionId, isCurrent =
   const [isOpen, setOpen] = useState(false)
   const renderEntry = (
     item: TimelineEntry,
-    more: { readonly isCurrent?: boolean; readonly children?: ReactNode },
+    rowProps: { readonly isCurrent?: boolean; readonly children?: ReactNode },
   ) =>
     item.kind === 'event' ? (
-      <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...more} />
+      <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...rowProps} />
     ) : (
-      <AuditRow key={item.entry.id} entry={item.entry} {...more} />
+      <AuditRow key={item.entry.id} entry={item.entry} {...rowProps} />
     )
   if (details.length === 0) return renderEntry(head, { isCurrent })
   return (

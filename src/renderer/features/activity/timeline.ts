@@ -16,12 +16,12 @@ export interface Day<Row> {
 
 /** Newest first, and deduplicated, because a reopened stream replays events. */
 export function mergeEvents(
-  known: readonly SwarmEvent[],
-  arrived: readonly SwarmEvent[],
+  existing: readonly SwarmEvent[],
+  incoming: readonly SwarmEvent[],
   max: number,
 ): readonly SwarmEvent[] {
-  const byId = new Map(known.map((event) => [event.id, event]))
-  for (const event of arrived) byId.set(event.id, event)
+  const byId = new Map(existing.map((event) => [event.id, event]))
+  for (const event of incoming) byId.set(event.id, event)
   return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, max)
 }
 

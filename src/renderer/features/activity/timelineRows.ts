@@ -26,7 +26,7 @@ export function timelineRows(
   for (const item of all.toReversed()) {
     const subject = subjectOf(item, stacks)
     const last = subject === null ? undefined : latest.get(subject)
-    if (last !== undefined && belongs(item, last)) {
+    if (last !== undefined && belongsToGroup(item, last)) {
       last.push(item)
       continue
     }
@@ -40,9 +40,9 @@ export function timelineRows(
 /** The stack or service to group an entry by, or null if it is never grouped. */
 function subjectOf(item: TimelineEntry, stacks: ReadonlySet<string>): string | null {
   if (item.kind === 'deed') {
-    const { what, target } = item.entry
-    if (what.startsWith('stack.')) return target
-    return what.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
+    const { what: changeText, target } = item.entry
+    if (changeText.startsWith('stack.')) return target
+    return changeText.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
   }
   const { type, actorName } = item.event
   if (type === 'service') return stackOf(actorName, stacks) ?? actorName
@@ -58,7 +58,7 @@ function stackOf(name: string, stacks: ReadonlySet<string>): string | null {
 const updateState = ({ attributes }: SwarmEvent): string | undefined => attributes['updatestate.new']
 
 /** A Swarmdeck action always starts a new row, and so does a second update of the same service. */
-function belongs(item: TimelineEntry, group: EntryGroup): boolean {
+function belongsToGroup(item: TimelineEntry, group: EntryGroup): boolean {
   if (item.kind === 'deed') return false
   const objectEvents = group.flatMap((each) =>
     each.kind === 'event' && each.event.actorId === item.event.actorId ? [each.event] : [],
@@ -75,27 +75,31 @@ function rowOf(group: EntryGroup, stacks: ReadonlySet<string>): TimelineRow {
   if (others.length === 0) return { at: first.at, head: first, details: [] }
   if (first.kind === 'deed') return { at: first.at, head: first, details: others.toReversed() }
   const events = group.flatMap((each) => (each.kind === 'event' ? [each.event] : []))
-  const event = summary(first.event, events, stacks)
+  const event = summarizeEvents(first.event, events, stacks)
   return { at: event.at, head: { kind: 'event', at: event.at, event }, details: group.toReversed() }
 }
 
 const tones: readonly SwarmEvent['tone'][] = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']
 
-function summary(first: SwarmEvent, events: readonly SwarmEvent[], stacks: ReadonlySet<string>): SwarmEvent {
+function summarizeEvents(
+  first: SwarmEvent,
+  events: readonly SwarmEvent[],
+  stacks: ReadonlySet<string>,
+): SwarmEvent {
   const last = events.at(-1) ?? first
   const objects = [...Map.groupBy(events, ({ type, actorId }) => `${type} ${actorId}`).values()]
   const id = `row ${first.id}`
   if (objects.length === 1) {
     const isRemoved = last.action === 'remove' || last.action === 'destroy'
-    const what = isRemoved ? '' : first.text.replace(/^update started(?:, )?/, '')
+    const changeText = isRemoved ? '' : first.text.replace(/^update started(?:, )?/, '')
     return {
       ...last,
       id,
-      text: what === '' ? last.text : `${last.text}: ${what}`,
+      text: changeText === '' ? last.text : `${last.text}: ${changeText}`,
       changes: first.changes ?? [],
     }
   }
-  const done = objects.map((objectEvents) => {
+  const outcomes = objects.map((objectEvents) => {
     const verb = objectEvents.some(({ action }) => action === 'create')
       ? 'created'
       : objectEvents.some(({ action }) => action === 'remove' || action === 'destroy')
@@ -103,8 +107,11 @@ function summary(first: SwarmEvent, events: readonly SwarmEvent[], stacks: Reado
         : 'updated'
     return { type: objectEvents[0]?.type ?? 'other', verb, tone: objectEvents.at(-1)?.tone ?? 'idle' }
   })
-  const counts = [...Map.groupBy(done, ({ type, verb }) => `${type} ${verb}`).values()].flatMap((same) =>
-    same[0] === undefined ? [] : [`${formatPlural(same.length, same[0].type)} ${same[0].verb}`],
+  const counts = [...Map.groupBy(outcomes, ({ type, verb }) => `${type} ${verb}`).values()].flatMap(
+    (matchingOutcomes) =>
+      matchingOutcomes[0] === undefined
+        ? []
+        : [`${formatPlural(matchingOutcomes.length, matchingOutcomes[0].type)} ${matchingOutcomes[0].verb}`],
   )
   return {
     id,
@@ -114,7 +121,7 @@ function summary(first: SwarmEvent, events: readonly SwarmEvent[], stacks: Reado
     actorId: '',
     actorName: stackOf(first.actorName, stacks) ?? first.actorName,
     text: counts.join(', '),
-    tone: tones.find((tone) => done.some((each) => each.tone === tone)) ?? 'idle',
+    tone: tones.find((tone) => outcomes.some((each) => each.tone === tone)) ?? 'idle',
     attributes: {},
   }
 }

@@ -22,23 +22,29 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
   const [state, setState] = useState<Events>({ events: null, error: null })
   useEffect(() => {
     const asked = { connectionId, limit, ...(name === undefined ? {} : { name }) }
-    const batch = frameBatch<SwarmEvent>((arrived) =>
-      setState((before) => ({ events: mergeEvents(before.events ?? [], arrived, limit * 2), error: null })),
+    const batch = frameBatch<SwarmEvent>((incoming) =>
+      setState((previous) => ({
+        events: mergeEvents(previous.events ?? [], incoming, limit * 2),
+        error: null,
+      })),
     )
     // Request past events separately, because a silent stream cannot distinguish "empty" from "still loading".
     const stop = new AbortController()
     client.cluster.events(asked, { signal: stop.signal }).then(
       (past) =>
-        setState((before) => ({ events: mergeEvents(before.events ?? [], past, limit * 2), error: null })),
+        setState((previous) => ({
+          events: mergeEvents(previous.events ?? [], past, limit * 2),
+          error: null,
+        })),
       (error: unknown) => {
-        if (!stop.signal.aborted) setState((before) => ({ ...before, error: errorData(error) }))
+        if (!stop.signal.aborted) setState((previous) => ({ ...previous, error: errorData(error) }))
       },
     )
     const unsubscribe = followStream({
       wire,
       open: (signal) => client.cluster.watchEvents(asked, { signal }),
       onItem: batch.add,
-      onError: (error) => setState((before) => ({ ...before, error })),
+      onError: (error) => setState((previous) => ({ ...previous, error })),
     })
     return () => {
       stop.abort()

@@ -37,7 +37,7 @@ export function AlertsPage() {
   const otherProcess = useBackgroundOwner()
   const rulesBlocked = useGlobalRoleBlock('operator')
   const channelsBlocked = useGlobalRoleBlock()
-  const hasRules = useStacksBlock() === null
+  const canViewRules = useStacksBlock() === null
   const firing = (alerts.value ?? []).filter(({ endedAt }) => endedAt === null)
   const resolved = (alerts.value ?? []).filter(({ endedAt }) => endedAt !== null)
   const [isExpanded, setExpanded] = useState(false)
@@ -75,7 +75,7 @@ export function AlertsPage() {
                 Mute all…
               </MuteMenu>
             )}
-            {hasRules && (
+            {canViewRules && (
               <DisabledReason reason={rulesBlocked}>
                 <Button
                   leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
@@ -94,7 +94,7 @@ export function AlertsPage() {
         {alerts.value === null && alerts.error === null && <LoadingRows label="Loading alerts" rows={2} />}
         {alerts.value !== null && firing.length === 0 && (
           <EmptyState title="No active alerts">
-            No alert rule is firing in {hasRules ? 'this cluster' : 'your stacks'}.
+            No alert rule is firing in {canViewRules ? 'this cluster' : 'your stacks'}.
           </EmptyState>
         )}
         {firing.length > 0 && (
@@ -110,7 +110,7 @@ export function AlertsPage() {
           </Button>
         )}
       </Panel>
-      {hasRules && (
+      {canViewRules && (
         <Panel title="Rules" count="for all clusters" flush={alertRules.length > 0}>
           {rules.isPending && <LoadingRows label="Loading rules" rows={6} />}
           {rules.isError && (

@@ -7,7 +7,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
-import { FINDING_LABELS, selfLabels } from './ruleLabels.ts'
+import { FINDING_LABELS, SELF_MONITORING_LABELS } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {
@@ -32,7 +32,7 @@ const kinds = [
   { value: 'automation', label: 'An automation rule or a backup failed' },
   { value: 'operation', label: 'Another operation failed' },
   { value: 'away', label: 'The cluster is unreachable' },
-  ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
+  ...Object.entries(SELF_MONITORING_LABELS).map(([value, label]) => ({ value, label })),
 ]
 /** Maps each metric choice in the form to the fields of the rule. */
 const METRIC_CHOICES: Readonly<
@@ -87,7 +87,7 @@ const toValues = ({ name, when, minutes, only, channels, remindHours }: AlertRul
 function toCondition({ kind, findings, over }: RuleValues) {
   if (kind in METRIC_CHOICES) return { kind: 'figure', ...METRIC_CHOICES[kind], over }
   if (kind === 'finding') return { kind, findings }
-  return kind === 'away' ? { kind } : { kind: kind in selfLabels ? 'self' : 'failed', what: kind }
+  return kind === 'away' ? { kind } : { kind: kind in SELF_MONITORING_LABELS ? 'self' : 'failed', what: kind }
 }
 
 export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }: RuleFormProps) {
@@ -155,7 +155,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
         />
       )}
       <NumberInput label="For at least" suffix=" min" min={0} max={1440} {...form.field('minutes')} />
-      {kind !== 'away' && !(kind in selfLabels) && (
+      {kind !== 'away' && !(kind in SELF_MONITORING_LABELS) && (
         <TagsInput
           label="Only on"
           description="Names of nodes, services or stacks. Leave empty to include all."

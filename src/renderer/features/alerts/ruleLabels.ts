@@ -42,7 +42,7 @@ const FAILURE_LABELS = {
   operation: 'another operation failed',
 } as const
 
-export const selfLabels = {
+export const SELF_MONITORING_LABELS = {
   host: 'The always-on host is unreachable',
   heartbeat: 'The heartbeat is failing',
   downtime: 'Swarmdeck on a server starts after an outage',
@@ -50,7 +50,7 @@ export const selfLabels = {
 
 function describeCondition(when: AlertRule['when']): string {
   if (when.kind === 'away') return 'the cluster is unreachable'
-  if (when.kind === 'self') return selfLabels[when.what]
+  if (when.kind === 'self') return SELF_MONITORING_LABELS[when.what]
   if (when.kind === 'failed') return FAILURE_LABELS[when.what]
   if (when.kind === 'finding')
     return when.findings.map((finding) => FINDING_LABELS[finding] ?? finding).join(', or ')

@@ -5,14 +5,14 @@ import type { Alert } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { alertRulesQuery, keys } from '../../api/queries.ts'
-import { useLatest, type Latest } from '../../api/useLatest.ts'
+import { useLatestStreamItem, type LatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { useStacksBlock } from '../people/useStackScope.ts'
 
-export function useAlerts(): Latest<Alert[]> {
+export function useAlerts(): LatestStreamItem<Alert[]> {
   const client = useClient()
   const connectionId = useConnectionId()
-  return useLatest(
+  return useLatestStreamItem(
     useCallback((signal) => client.alerts.watch({ connectionId }, { signal }), [client, connectionId]),
   )
 }

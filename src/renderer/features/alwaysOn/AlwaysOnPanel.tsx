@@ -15,8 +15,8 @@ import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { notifyError } from '../connections/notifyError.ts'
-import { AttachDialog } from './AttachDialog.tsx'
-import { MoveClusters } from './MoveClusters.tsx'
+import { AttachHostDialog } from './AttachHostDialog.tsx'
+import { MoveClustersDialog } from './MoveClustersDialog.tsx'
 import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
 
@@ -50,13 +50,13 @@ export function AlwaysOnPanel() {
           <CommandLine commands="sudo swarmdeck service install" label="Command" />
         </div>
       )}
-      {host.data && <Host host={host.data} />}
-      {isChoosing && <AttachDialog current={host.data ?? null} onClose={() => setChoosing(false)} />}
+      {host.data && <HostDetails host={host.data} />}
+      {isChoosing && <AttachHostDialog current={host.data ?? null} onClose={() => setChoosing(false)} />}
     </Panel>
   )
 }
 
-function Host({ host: { name, address, running, error } }: { readonly host: AlwaysOnHost }) {
+function HostDetails({ host: { name, address, running, error } }: { readonly host: AlwaysOnHost }) {
   const client = useClient()
   const cache = useQueryClient()
   const switchHost = useSwitchHost()
@@ -69,7 +69,7 @@ function Host({ host: { name, address, running, error } }: { readonly host: Alwa
   const move = () =>
     openDialog(
       `Move clusters and rules to ${name}`,
-      (control) => <MoveClusters host={name} control={control} />,
+      (control) => <MoveClustersDialog host={name} control={control} />,
       640,
     )
   return (

@@ -11,17 +11,17 @@ import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
 
 export function HostBar() {
-  const shown = useActiveHost()
-  return shown === null ? <OnThisComputer /> : <Bar host={shown.name} isShown />
+  const activeHost = useActiveHost()
+  return activeHost === null ? <LocalInstanceBar /> : <InstanceBar host={activeHost.name} isShown />
 }
 
-function OnThisComputer() {
+function LocalInstanceBar() {
   const client = useClient()
   const host = useQuery(backgroundQuery(client)).data?.alwaysOn
-  return useCanAttachHost() && host ? <Bar host={host.name} isShown={false} /> : null
+  return useCanAttachHost() && host ? <InstanceBar host={host.name} isShown={false} /> : null
 }
 
-function Bar({ host, isShown }: { readonly host: string; readonly isShown: boolean }) {
+function InstanceBar({ host, isShown }: { readonly host: string; readonly isShown: boolean }) {
   const switchHost = useSwitchHost()
   const Icon = isShown ? IconServer : IconDeviceLaptop
   return (

@@ -16,13 +16,13 @@ import frame from '../frame/Frame.module.css'
 import classes from './AlwaysOn.module.css'
 
 export function HostUnreachable({
-  host: { name, localClient, error: trouble },
+  host: { name, localClient, error: liveError },
 }: {
   readonly host: ActiveHost
 }) {
   const { reconnect } = useApi()
   const switchHost = useSwitchHost()
-  const error = useLiveValue(trouble)
+  const error = useLiveValue(liveError)
   const hasGivenUp = useTransportStatus().state === 'refused'
   const open = useMutation({ mutationFn: () => localClient.alwaysOn.open(), onError: notifyError })
   const isOtherVersion = error?.code === 'host.otherVersion'

@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { RuleHostStatus } from '../automation/RuleHostStatus.tsx'
-import { MoveClusters } from './MoveClusters.tsx'
+import { MoveClustersDialog } from './MoveClustersDialog.tsx'
 
 const plan: AlwaysOnMove = {
   connectionId: 'c1',
@@ -30,7 +30,7 @@ const plan: AlwaysOnMove = {
 const control = { close: vi.fn(), setTitle: vi.fn(), setLocked: vi.fn() }
 
 it.each([true, false])('warns before a move unless somebody is notified: %s', async (notifies) => {
-  renderCluster(<MoveClusters host="server" control={control} />, {
+  renderCluster(<MoveClustersDialog host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [{ ...plan, notifies }] },
   })
   expect(await screen.findByRole('region', { name: 'Notifications' })).toHaveTextContent('Pager script')
@@ -38,7 +38,7 @@ it.each([true, false])('warns before a move unless somebody is notified: %s', as
 })
 
 it('keeps the heartbeat here on request', async () => {
-  const view = renderCluster(<MoveClusters host="server" control={control} />, {
+  const view = renderCluster(<MoveClustersDialog host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [plan] },
   })
   await userEvent.click(await screen.findByRole('checkbox', { name: /Move the heartbeat/ }))

@@ -6,9 +6,9 @@ import { rememberPage, switchHost, useActiveHost } from '../../api/activeHost.ts
 /** Pass the host's name, or null for this computer. */
 export function useSwitchHost(): (host: string | null, path?: string) => void {
   const navigate = useNavigate()
-  const shown = useActiveHost()
+  const activeHost = useActiveHost()
   const leave = async (host: string | null, path?: string): Promise<void> => {
-    rememberPage(shown?.name ?? null, location.hash.slice(1))
+    rememberPage(activeHost?.name ?? null, location.hash.slice(1))
     // A form with unsaved changes blocks this navigation and asks for confirmation.
     await navigate(address.welcome, { replace: true })
     if (location.hash === `#${address.welcome}`) switchHost(host, path)

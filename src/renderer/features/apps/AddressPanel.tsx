@@ -27,7 +27,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
   const address = readAppAddress(app.name, service.labels)
   const hasManualLabels = address === null && service.labels['traefik.enable'] === 'true'
   const scheme = service.labels[`traefik.http.routers.${app.name}.tls`] === 'true' ? 'https' : 'http'
-  const lines = Object.entries(service.labels)
+  const labelLines = Object.entries(service.labels)
     .filter(([key]) => key.startsWith('traefik.'))
     .map(([key, value]) => `${key}=${key === basicAuthKey(app.name) ? value.replace(/:.*/, ':…') : value}`)
   const headers = Object.entries(address?.headers ?? {})
@@ -88,16 +88,16 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
               ]),
         ]}
       />
-      {lines.length > 0 && (
+      {labelLines.length > 0 && (
         <details className={classes.labels}>
-          <summary>{lines.length} Traefik labels</summary>
+          <summary>{labelLines.length} Traefik labels</summary>
           <div className={classes.labelLines}>
             <div>
-              {lines.map((line) => (
+              {labelLines.map((line) => (
                 <code key={line}>{line}</code>
               ))}
             </div>
-            <CopyButton text={lines.join('\n')} label="Copy labels" />
+            <CopyButton text={labelLines.join('\n')} label="Copy labels" />
           </div>
         </details>
       )}
@@ -134,15 +134,15 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
       validateSettings(app, { address: { ...toAddress(values), password: values.password } }),
   })
   const { domains, user, password } = form.values
-  const wanted = toAddress(form.values)
+  const newAddress = toAddress(form.values)
   const isRouted = domains.length > 0
   return (
     <SettingsForm
       connectionId={connectionId}
       control={control}
       action={form.data}
-      masked={{ address: { ...wanted, password: password === '' ? '' : '…' } }}
-      isReady={JSON.stringify(wanted) !== JSON.stringify(address) || password !== ''}
+      masked={{ address: { ...newAddress, password: password === '' ? '' : '…' } }}
+      isReady={JSON.stringify(newAddress) !== JSON.stringify(address) || password !== ''}
     >
       <TagsInput
         label="Domains"

@@ -53,7 +53,7 @@ export function CertificateLine({ app, domain }: SiteProps) {
 }
 
 export function AddressesPanel({ services }: { readonly services: readonly Service[] }) {
-  const [shown, setShown] = useState(BATCH_SIZE)
+  const [visibleCount, setShown] = useState(BATCH_SIZE)
   const sites = services.flatMap(({ name, labels }) =>
     (readAppAddress(name, labels)?.domains ?? []).map((domain) => ({ app: name, domain })),
   )
@@ -63,14 +63,14 @@ export function AddressesPanel({ services }: { readonly services: readonly Servi
         <p className={classes.faint}>No app has a domain yet. Apps without a domain use a published port.</p>
       ) : (
         <ul className={classes.list} aria-label="Addresses and certificates">
-          {sites.slice(0, shown).map(({ app, domain }) => (
+          {sites.slice(0, visibleCount).map(({ app, domain }) => (
             <SiteItem key={`${app} ${domain}`} app={app} domain={domain} />
           ))}
         </ul>
       )}
-      {sites.length > shown && (
-        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(shown + BATCH_SIZE)}>
-          Check {Math.min(BATCH_SIZE, sites.length - shown)} more
+      {sites.length > visibleCount && (
+        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(visibleCount + BATCH_SIZE)}>
+          Check {Math.min(BATCH_SIZE, sites.length - visibleCount)} more
         </Button>
       )}
     </Panel>

@@ -36,8 +36,8 @@ export function AppPage() {
   const removal = useLatestOperation(name, 'app.remove')
   if (app === undefined || service === undefined) {
     const build = builds.find((each) => each.app === name)
-    const ranOnce = deploy?.state !== 'running' && build?.state === 'deployed'
-    const isRemoved = ranOnce || (removal?.startedAt ?? '') > (deploy?.startedAt ?? build?.at ?? '')
+    const wasDeployed = deploy?.state !== 'running' && build?.state === 'deployed'
+    const isRemoved = wasDeployed || (removal?.startedAt ?? '') > (deploy?.startedAt ?? build?.at ?? '')
     if (!isRemoved && (deploy !== undefined || build !== undefined))
       return <FirstDeploy name={name} operation={deploy} build={build} />
     return (

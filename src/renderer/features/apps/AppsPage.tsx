@@ -47,7 +47,7 @@ export function AppsPage() {
   const commits = useAppCommits()
   const builds = useAppBuilds()
   const operations = useOperations()
-  const running = useMemo(
+  const runningDeploys = useMemo(
     () =>
       operations.filter(
         ({ state, connectionId, action }) =>
@@ -59,19 +59,19 @@ export function AppsPage() {
   const rows = useMemo(() => {
     const byId = new Map(services.map((service) => [service.id, service]))
     const commitsByApp = new Map(commits.map((each) => [each.app, each]))
-    const deploying = new Set(running.map(({ target }) => target.name))
+    const deploying = new Set(runningDeploys.map(({ target }) => target.name))
     return apps.flatMap((app): AppRow[] => {
       const service = byId.get(app.serviceId)
       if (service === undefined) return []
       const commitStatus = getCommitStatus(app, commitsByApp.get(app.name), builds, formatClock)
       return [{ app, service, commitStatus, isDeploying: deploying.has(app.name) }]
     })
-  }, [apps, services, commits, builds, running])
-  const settled = useThrottledMetrics()
-  const columns = useMemo(() => appColumns(connection.id, settled), [connection.id, settled])
-  const routed = useMemo(() => rows.map(({ service }) => service), [rows])
+  }, [apps, services, commits, builds, runningDeploys])
+  const metrics = useThrottledMetrics()
+  const columns = useMemo(() => appColumns(connection.id, metrics), [connection.id, metrics])
+  const appServices = useMemo(() => rows.map(({ service }) => service), [rows])
   const blocked = useBlocked()
-  const create = (
+  const createButton = (
     <DisabledReason reason={blocked}>
       <Button
         component={Link}
@@ -82,7 +82,7 @@ export function AppsPage() {
       </Button>
     </DisabledReason>
   )
-  const isEmpty = rows.length === 0 && running.length === 0 && builds.length === 0
+  const isEmpty = rows.length === 0 && runningDeploys.length === 0 && builds.length === 0
   return (
     <ListPage
       className={classes.page}
@@ -97,18 +97,18 @@ export function AppsPage() {
       isTall
       menu={menu}
       href={({ app }) => address.app(connection.id, app.name)}
-      create={create}
+      create={createButton}
       empty={
-        <EmptyState title="No apps yet" action={create}>
+        <EmptyState title="No apps yet" action={createButton}>
           An app is built from a Git repository and runs on all nodes, without a registry.
         </EmptyState>
       }
     >
       {!isEmpty && (
         <div className={classes.below}>
-          <BuildsPanel apps={apps} builds={builds} running={running} />
+          <BuildsPanel apps={apps} builds={builds} running={runningDeploys} />
           <div className={classes.side}>
-            <AddressesPanel services={routed} />
+            <AddressesPanel services={appServices} />
             <InfrastructurePanel apps={apps} commits={commits} />
           </div>
         </div>

@@ -17,7 +17,7 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Apps.module.css'
 import { getCommitStatus, formatSource } from './appDisplay.ts'
-import { RepositoryLogin } from './RepositoryLogin.tsx'
+import { GitCredentialsForm } from './GitCredentialsForm.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import {
   useAppBuilds,
@@ -146,7 +146,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
         )}
         {deployError !== null && <ErrorNotice error={deployError} />}
         {deployError?.code === 'git.loginNeeded' && (
-          <RepositoryLogin url={app.source.url} onSaved={() => deploy.mutate(null)} />
+          <GitCredentialsForm url={app.source.url} onSaved={() => deploy.mutate(null)} />
         )}
         <div className={classes.buttons}>
           <DisabledReason

@@ -36,23 +36,23 @@ export interface BuildPanelProps {
 }
 
 export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
-  const latest = useLatestOperation(name, 'app.deploy')
+  const latestDeploy = useLatestOperation(name, 'app.deploy')
   const builds = useAppBuilds().filter((each) => each.app === name)
   // Keep showing a finished operation until its build appears in the history.
-  const isListed = builds.some(({ at }) => at >= (latest?.startedAt ?? ''))
-  const running = latest?.state === 'running' || !isListed ? latest : undefined
-  const [chosen, setChosen] = useState<number | null>(null)
-  const build = builds.find(({ id }) => id === chosen) ?? builds[0]
+  const isListed = builds.some(({ at }) => at >= (latestDeploy?.startedAt ?? ''))
+  const activeDeploy = latestDeploy?.state === 'running' || !isListed ? latestDeploy : undefined
+  const [selectedBuildId, setSelectedBuildId] = useState<number | null>(null)
+  const build = builds.find(({ id }) => id === selectedBuildId) ?? builds[0]
   const client = useClient()
   const connectionId = useConnectionId()
   const log = useQuery({
     ...appBuildLogQuery(client, connectionId, build?.id ?? 0),
-    enabled: running === undefined && build !== undefined,
+    enabled: activeDeploy === undefined && build !== undefined,
   })
-  if (running !== undefined) {
-    const state = operationStatus(running)
-    const startedAt = Date.parse(running.startedAt)
-    const lines = running.log.map(({ at, text }) => ({
+  if (activeDeploy !== undefined) {
+    const state = operationStatus(activeDeploy)
+    const startedAt = Date.parse(activeDeploy.startedAt)
+    const lines = activeDeploy.log.map(({ at, text }) => ({
       at: Math.max(0, Date.parse(at) - startedAt) / 1000,
       text,
     }))
@@ -61,12 +61,14 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
         title="Build"
         action={
           <>
-            <div className={classes.progress} title={running.detail}>
+            <div className={classes.progress} title={activeDeploy.detail}>
               <StatusLabel status={state.status}>
-                {running.state === 'running' ? running.detail : state.word}
+                {activeDeploy.state === 'running' ? activeDeploy.detail : state.word}
               </StatusLabel>
             </div>
-            {running.state === 'running' && <StopButton key={running.id} operationId={running.id} />}
+            {activeDeploy.state === 'running' && (
+              <StopButton key={activeDeploy.id} operationId={activeDeploy.id} />
+            )}
           </>
         }
         flush
@@ -102,7 +104,7 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
               w={220}
               data={builds.map((each) => ({ value: String(each.id), label: buildLabel(each) }))}
               value={String(build.id)}
-              onChange={(id) => setChosen(id === null ? null : Number(id))}
+              onChange={(id) => setSelectedBuildId(id === null ? null : Number(id))}
               allowDeselect={false}
             />
           )}
@@ -204,7 +206,7 @@ function PortMismatchNotice({ app, build }: { readonly app: App; readonly build:
 }
 
 /** Matches `#4 [1/2] FROM node` and `[build 1/6] FROM node`. */
-const isStep = /^(?:#\d+ )?\[(?:\S+ )?\d+\/\d+\]/
+const BUILD_STEP_PATTERN = /^(?:#\d+ )?\[(?:\S+ )?\d+\/\d+\]/
 
 interface LogTextProps {
   readonly lines: readonly BuildLine[]
@@ -213,15 +215,16 @@ interface LogTextProps {
 }
 
 function LogText({ lines, fromEnd = false }: LogTextProps) {
-  const box = useRef<HTMLDivElement>(null)
+  const containerRef = useRef<HTMLDivElement>(null)
   const count = lines.length
   useEffect(() => {
-    if (fromEnd && count > 0 && box.current !== null) box.current.scrollTop = box.current.scrollHeight
+    if (fromEnd && count > 0 && containerRef.current !== null)
+      containerRef.current.scrollTop = containerRef.current.scrollHeight
   }, [fromEnd, count])
   return (
-    <div ref={box} className={classes.log} tabIndex={0} role="log" aria-label="Build log">
+    <div ref={containerRef} className={classes.log} tabIndex={0} role="log" aria-label="Build log">
       {lines.map(({ at, text }, index) => (
-        <div key={index} data-step={isStep.test(text) || undefined}>
+        <div key={index} data-step={BUILD_STEP_PATTERN.test(text) || undefined}>
           <span>{at.toFixed(1)}</span>
           <span>{text}</span>
         </div>

@@ -30,7 +30,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
   const [showAll, setShowAll] = useState(false)
   const isEmpty = builds.length === 0 && running.length === 0
   const now = useNow()
-  const recent = builds.filter(({ at }) => now - Date.parse(at) < MONTH_MS).length
+  const recentBuildCount = builds.filter(({ at }) => now - Date.parse(at) < MONTH_MS).length
   const rows = [
     // A running build has no duration yet. Its progress spans the last two columns.
     ...running.flatMap(({ id, action, startedAt, detail }) =>
@@ -48,7 +48,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
     })),
   ]
   return (
-    <Panel title="Builds" count={isEmpty ? undefined : `${recent} in 30 days`} flush>
+    <Panel title="Builds" count={isEmpty ? undefined : `${recentBuildCount} in 30 days`} flush>
       <SimpleTable
         rows={rows}
         rowId={({ id }) => id}

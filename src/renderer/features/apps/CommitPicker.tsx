@@ -45,26 +45,32 @@ const MAX_REF_MATCHES = 8
  */
 export function getChoices(offers: CommitSuggestions | null, query: string): CommitChoice[] {
   const text = query.trim()
-  const wanted = text.toLowerCase()
+  const searchText = text.toLowerCase()
   const { commits = [], refs } = offers ?? {}
-  const listed = commits
+  const matchingCommits = commits
     .filter(
       ({ commit, subject, by }) =>
-        commit.startsWith(wanted) || `${subject}\n${by}`.toLowerCase().includes(wanted),
+        commit.startsWith(searchText) || `${subject}\n${by}`.toLowerCase().includes(searchText),
     )
     .map((commit): CommitChoice => ({ ref: commit.commit, kind: 'commit', commit }))
-  if (wanted === '') return listed
+  if (searchText === '') return matchingCommits
   const matchRefs = (kind: 'branch' | 'tag', names: readonly string[] = []): CommitChoice[] =>
     names
-      .filter((name) => name.toLowerCase().includes(wanted))
+      .filter((name) => name.toLowerCase().includes(searchText))
       .slice(0, MAX_REF_MATCHES)
       .map((ref) => ({ ref, kind, commit: null }))
-  const found = [...matchRefs('branch', refs?.branches), ...matchRefs('tag', refs?.tags), ...listed]
-  const isCommit = /^[0-9a-f]{4,40}$/.test(wanted)
-  const isKnown = found.some(({ ref, kind }) => (kind === 'commit' ? ref.startsWith(wanted) : ref === text))
+  const matches = [
+    ...matchRefs('branch', refs?.branches),
+    ...matchRefs('tag', refs?.tags),
+    ...matchingCommits,
+  ]
+  const isCommit = /^[0-9a-f]{4,40}$/.test(searchText)
+  const isKnown = matches.some(({ ref, kind }) =>
+    kind === 'commit' ? ref.startsWith(searchText) : ref === text,
+  )
   // Offer the query itself as a ref if it looks like a commit hash, or if the repository could not be read.
   const isUnlisted = !isKnown && (isCommit || offers === null)
-  return isUnlisted ? [...found, { ref: text, kind: 'commit', commit: null }] : found
+  return isUnlisted ? [...matches, { ref: text, kind: 'commit', commit: null }] : matches
 }
 
 export function CommitPicker(props: CommitPickerProps) {

@@ -15,7 +15,7 @@ import { placeholderAction } from '../actions/placeholderAction.ts'
 import classes from './Apps.module.css'
 import { findBuiltVersion, currentVersion, formatSource } from './appDisplay.ts'
 import { CommitPicker, type CommitChoice } from './CommitPicker.tsx'
-import { RepositoryLogin } from './RepositoryLogin.tsx'
+import { GitCredentialsForm } from './GitCredentialsForm.tsx'
 import { toDeployAction } from './useApps.ts'
 
 export interface DeployCommitProps {
@@ -41,43 +41,48 @@ function DeployCommitDialog({
   const client = useClient()
   const { source, type, port } = app
   const [query, setQuery] = useState('')
-  const [chosen, setChosen] = useState<CommitChoice | null>(null)
+  const [selection, setSelection] = useState<CommitChoice | null>(null)
   /** True if the commit was built before, but its image has since been removed. */
   const [isImageMissing, setImageMissing] = useState(false)
   const form = useRef<HTMLDivElement>(null)
-  const offers = useQuery({
+  const suggestions = useQuery({
     queryKey: ['offers', connectionId, app.name],
     queryFn: ({ signal }) => client.apps.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
   })
-  const built = chosen?.commit ? findSwitchableVersion(app, chosen.commit.commit) : undefined
-  const needsInspection = chosen !== null && !isDemo && (built === undefined || isImageMissing)
+  const builtVersion = selection?.commit ? findSwitchableVersion(app, selection.commit.commit) : undefined
+  const needsInspection = selection !== null && !isDemo && (builtVersion === undefined || isImageMissing)
   const inspection = useQuery({
-    queryKey: ['look', source.url, source.path, chosen?.ref ?? ''],
-    queryFn: ({ signal }) => client.apps.look({ ...source, ref: chosen?.ref ?? '', type, port }, { signal }),
+    queryKey: ['look', source.url, source.path, selection?.ref ?? ''],
+    queryFn: ({ signal }) =>
+      client.apps.look({ ...source, ref: selection?.ref ?? '', type, port }, { signal }),
     enabled: needsInspection,
     retry: false,
     // The server caches the build context for an hour.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })
-  const found = needsInspection ? inspection.data : undefined
+  const inspectionResult = needsInspection ? inspection.data : undefined
   const action = useMemo<ActionInput | null>(() => {
     const version = isImageMissing
       ? undefined
-      : (built ?? (found && findSwitchableVersion(app, found.commit)))
+      : (builtVersion ?? (inspectionResult && findSwitchableVersion(app, inspectionResult.commit)))
     if (version !== undefined) return { kind: 'app.switch', app: app.name, image: version.image }
-    return found === undefined ? null : toDeployAction(app, found)
-  }, [app, built, found, isImageMissing])
+    return inspectionResult === undefined ? null : toDeployAction(app, inspectionResult)
+  }, [app, builtVersion, inspectionResult, isImageMissing])
   const actions = useMemo<readonly [ActionInput]>(() => [action ?? placeholderAction], [action])
-  const failed =
-    needsInspection && inspection.error !== null ? inspection : offers.error !== null ? offers : null
+  const failedQuery =
+    needsInspection && inspection.error !== null
+      ? inspection
+      : suggestions.error !== null
+        ? suggestions
+        : null
   const retry = () => {
-    if (offers.error !== null) void offers.refetch()
+    if (suggestions.error !== null) void suggestions.refetch()
     if (needsInspection) void inspection.refetch()
   }
   const choose = (choice: CommitChoice) => {
-    setChosen(choice)
+    setSelection(choice)
     setImageMissing(false)
   }
   const buildAgain = (
@@ -92,22 +97,22 @@ function DeployCommitDialog({
       </p>
       <CommitPicker
         app={app}
-        offers={offers.data ?? null}
-        isLoading={offers.isFetching && offers.data === undefined}
+        offers={suggestions.data ?? null}
+        isLoading={suggestions.isFetching && suggestions.data === undefined}
         query={query}
         onQueryChange={setQuery}
-        chosen={chosen}
+        chosen={selection}
         onChoose={choose}
         onEnter={() => form.current?.querySelector('form')?.requestSubmit()}
         onEscape={control.close}
       />
       {needsInspection && inspection.isFetching && (
-        <LoadingRows label={`Reading ${chosen.ref.slice(0, 40)}`} rows={2} />
+        <LoadingRows label={`Reading ${selection.ref.slice(0, 40)}`} rows={2} />
       )}
-      {failed !== null && !failed.isFetching && (
-        <RepositoryError error={errorData(failed.error)} url={source.url} onRetry={retry} />
+      {failedQuery !== null && !failedQuery.isFetching && (
+        <RepositoryError error={errorData(failedQuery.error)} url={source.url} onRetry={retry} />
       )}
-      {isDemo && chosen !== null && built === undefined && (
+      {isDemo && selection !== null && builtVersion === undefined && (
         <p className={classes.faint}>
           The demo swarm cannot build images. Choose a commit that is already built.
         </p>
@@ -115,7 +120,7 @@ function DeployCommitDialog({
       <div ref={form}>
         <ActionForm
           // Reset the preview and any error when the commit changes.
-          key={`${chosen?.kind} ${chosen?.ref} ${isImageMissing}`}
+          key={`${selection?.kind} ${selection?.ref} ${isImageMissing}`}
           connectionId={connectionId}
           actions={actions}
           onClose={control.close}
@@ -144,6 +149,6 @@ interface RepositoryErrorProps {
 const RepositoryError = ({ error, url, onRetry }: RepositoryErrorProps) => (
   <>
     <ErrorNotice error={error} onRetry={onRetry} />
-    {error.code === 'git.loginNeeded' && <RepositoryLogin url={url} onSaved={onRetry} />}
+    {error.code === 'git.loginNeeded' && <GitCredentialsForm url={url} onSaved={onRetry} />}
   </>
 )

@@ -20,7 +20,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
+import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
 import classes from './Apps.module.css'
 import { formatNames, NetworksField, getReachableNames } from './NetworksField.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
@@ -46,8 +46,10 @@ function parseEnvironment(raw: unknown, networks: readonly Network[]): Environme
   const limit = template?.Resources?.Limits?.MemoryBytes
   return {
     env: (container?.Env ?? []).map((line) => {
-      const at = line.indexOf('=')
-      return at < 0 ? { key: line, value: '' } : { key: line.slice(0, at), value: line.slice(at + 1) }
+      const separatorIndex = line.indexOf('=')
+      return separatorIndex < 0
+        ? { key: line, value: '' }
+        : { key: line.slice(0, separatorIndex), value: line.slice(separatorIndex + 1) }
     }),
     secrets: (container?.Secrets ?? []).flatMap(({ SecretName: name }) => name ?? []),
     volumes: (container?.Mounts ?? []).flatMap(({ Type: type, Source: key, Target: value }) =>
@@ -187,9 +189,9 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
   })
   // Only changed fields are sent, because someone else may have changed the others.
   const getChanges = (values: Form) => {
-    const before = new Map(Object.entries(settingsOf(initialValues)))
+    const initialSettings = new Map(Object.entries(settingsOf(initialValues)))
     return Object.entries(settingsOf(values)).filter(
-      ([field, value]) => JSON.stringify(value) !== JSON.stringify(before.get(field)),
+      ([field, value]) => JSON.stringify(value) !== JSON.stringify(initialSettings.get(field)),
     )
   }
   const form = useFormState({

@@ -22,7 +22,7 @@ import { serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
+import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
 import { useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
 import classes from './AppsPage.module.css'
 import { openProxyDialog } from './ProxyDialog.tsx'
@@ -39,8 +39,10 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
   const builders = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
-  const unreadable = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
-  const [stalest] = unreadable.toSorted((a, b) => String(a.readAt).localeCompare(String(b.readAt)))
+  const unreadableRepositories = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
+  const [leastRecentlyChecked] = unreadableRepositories.toSorted((a, b) =>
+    String(a.readAt).localeCompare(String(b.readAt)),
+  )
   return (
     <Panel title="App infrastructure" flush>
       <ul className={classes.list} aria-label="App infrastructure">
@@ -63,7 +65,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
               : 'other apps are built on the least loaded node'
           }
         />
-        {stalest === undefined ? (
+        {leastRecentlyChecked === undefined ? (
           <Item
             status="ok"
             name="New commits are checked every minute"
@@ -72,8 +74,8 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
         ) : (
           <Item
             status="warn"
-            name={`${formatPlural(unreadable.length, 'repository', 'repositories')} could not be read`}
-            detail={`${stalest.app}: not checked since ${formatClock(stalest.readAt ?? '')}`}
+            name={`${formatPlural(unreadableRepositories.length, 'repository', 'repositories')} could not be read`}
+            detail={`${leastRecentlyChecked.app}: not checked since ${formatClock(leastRecentlyChecked.readAt ?? '')}`}
           />
         )}
       </ul>
@@ -105,7 +107,7 @@ function ProxyItem() {
   const traefik = services.find(({ image }) => isTraefik(image))
   const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const dialog = (label: string) => (
+  const renderDialogButton = (label: string) => (
     <DisabledReason reason={blocked}>
       <Button size="xs" variant="default" onClick={() => openProxyDialog(connection.id, managers, settings)}>
         {label}
@@ -118,7 +120,7 @@ function ProxyItem() {
         status="idle"
         name="Traefik is not set up"
         detail="Traefik is a reverse proxy that provides domains and HTTPS for apps"
-        action={dialog('Set up Traefik…')}
+        action={renderDialogButton('Set up Traefik…')}
       />
     )
   const running = (tasksByService.get(traefik.id) ?? []).filter(({ phase }) => phase === 'running')
@@ -135,7 +137,7 @@ function ProxyItem() {
         </Link>
       }
       detail={hostnames.length === 0 ? 'not running' : `accepts requests on ${formatList(hostnames, 4)}`}
-      action={settings === null ? undefined : dialog('Settings…')}
+      action={settings === null ? undefined : renderDialogButton('Settings…')}
     />
   )
 }
@@ -165,7 +167,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   const node = nodes.find(({ id }) => id === task?.nodeId)
   const relay = services.find(({ name }) => name === relayService)
   const { status } = serviceStatus(store)
-  const waiting = apps.filter(({ current }) => !isInSwarmRegistry(current)).length
+  const unmigratedAppCount = apps.filter(({ current }) => !isInSwarmRegistry(current)).length
   return (
     <Item
       status={status === 'ok' && relay !== undefined ? serviceStatus(relay).status : status}
@@ -173,7 +175,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
       detail={
         node === undefined
           ? 'not running: new versions are copied over SSH'
-          : `on ${node.hostname}; ${waiting === 0 ? 'new nodes pull from it' : `${formatPlural(waiting, 'app moves', 'apps move')} there with the next deploy`}`
+          : `on ${node.hostname}; ${unmigratedAppCount === 0 ? 'new nodes pull from it' : `${formatPlural(unmigratedAppCount, 'app moves', 'apps move')} there with the next deploy`}`
       }
     />
   )

@@ -20,10 +20,10 @@ export interface NetworksFieldProps {
 
 export function NetworksField(props: NetworksFieldProps) {
   const { app, value, onChange, networks, services, proxyNetwork = null, error } = props
-  const offered = networks
+  const selectableNetworks = networks
     .filter(({ scope, ingress, name }) => scope === 'swarm' && !ingress && name !== proxyNetwork)
     .toSorted((a, b) => a.name.localeCompare(b.name))
-  const stacks = Map.groupBy(offered, ({ stack }) => stack)
+  const stacks = Map.groupBy(selectableNetworks, ({ stack }) => stack)
   /** Maps each "All networks of …" option to the stack's networks. */
   const stackOptions = new Map<string, readonly string[]>()
   const data = [...stacks].flatMap(([stack, all]) => {
@@ -62,12 +62,12 @@ export function NetworksField(props: NetworksFieldProps) {
  */
 export function getReachableNames(
   app: string,
-  joined: readonly string[],
+  joinedNetworks: readonly string[],
   networks: readonly Network[],
   services: readonly Service[],
 ): string[] {
   // A service can refer to a network by ID or by name.
-  const keys = networks.flatMap(({ id, name }) => (joined.includes(name) ? [id, name] : []))
+  const keys = networks.flatMap(({ id, name }) => (joinedNetworks.includes(name) ? [id, name] : []))
   const peers = services.filter(
     (each) =>
       each.name !== app &&

@@ -5,7 +5,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/cluster.ts'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
@@ -83,7 +83,7 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
 function useLoadRule(service: string) {
   const client = useClient()
   const connectionId = useConnectionId()
-  const { value } = useLatest(
+  const { value } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
   return value?.rules

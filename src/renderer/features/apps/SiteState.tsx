@@ -69,8 +69,8 @@ export function describeCertificate(
   { issuer, staging, validTo, renewsAt }: NonNullable<SiteCheck['certificate']>,
   now: number,
 ): string {
-  const until = (iso: string): string => formatAge(new Date(now).toISOString(), Date.parse(iso))
+  const formatTimeUntil = (iso: string): string => formatAge(new Date(now).toISOString(), Date.parse(iso))
   if (Date.parse(validTo) < now) return `${issuer}, expired`
-  const renewal = Date.parse(renewsAt) < now ? 'renewal is due' : `renews in ${until(renewsAt)}`
-  return `${issuer}${staging ? ' (staging)' : ''}, valid ${until(validTo)}, ${renewal}`
+  const renewal = Date.parse(renewsAt) < now ? 'renewal is due' : `renews in ${formatTimeUntil(renewsAt)}`
+  return `${issuer}${staging ? ' (staging)' : ''}, valid ${formatTimeUntil(validTo)}, ${renewal}`
 }

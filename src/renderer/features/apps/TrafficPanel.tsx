@@ -27,13 +27,13 @@ type Canary = NonNullable<App['next']>
 
 export function TrafficPanel({ app }: { readonly app: App }) {
   const { next } = app
-  const finishing = useRunningOperation(app.name, 'app.settle')
+  const finishOperation = useRunningOperation(app.name, 'app.settle')
   if (next === null) return null
-  if (finishing !== undefined)
+  if (finishOperation !== undefined)
     return (
       <Panel title="Traffic">
-        <StatusLabel status="busy">{finishing.title}</StatusLabel>
-        <p className={classes.faint}>{finishing.detail}</p>
+        <StatusLabel status="busy">{finishOperation.title}</StatusLabel>
+        <p className={classes.faint}>{finishOperation.detail}</p>
       </Panel>
     )
   return <Traffic app={app} next={next} />
@@ -47,21 +47,26 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
     useRunningOperation(app.name, 'app.deploy'),
   ]
   const errors = useQuery(appErrorsQuery(useClient(), useConnectionId(), app.name)).data
-  const old = currentVersion(app)
-  const oldName = old?.commit.slice(0, 7) ?? 'the old version'
+  const oldVersion = currentVersion(app)
+  const oldName = oldVersion?.commit.slice(0, 7) ?? 'the old version'
   const newName = next.version.commit.slice(0, 7)
   const { percent, grows } = next
   const isStarting = starting !== undefined || deploying !== undefined || next.running === 0
   const notReadyReason = isStarting ? 'The new version is still starting' : null
-  const send = (to: number, isGrowing = false): void =>
-    change.mutate({ kind: 'app.share', app: app.name, percent: to, grows: isGrowing })
-  const button = (text: string, to: number, isGrowing = false, isDone = percent === to) => (
-    <DisabledReason reason={blocked ?? (to === 0 ? null : notReadyReason)}>
+  const setTrafficPercent = (targetPercent: number, isGrowing = false): void =>
+    change.mutate({ kind: 'app.share', app: app.name, percent: targetPercent, grows: isGrowing })
+  const renderSplitButton = (
+    text: string,
+    targetPercent: number,
+    isGrowing = false,
+    isDone = percent === targetPercent,
+  ) => (
+    <DisabledReason reason={blocked ?? (targetPercent === 0 ? null : notReadyReason)}>
       <Button
         size="xs"
         variant="default"
         disabled={change.isPending || isDone}
-        onClick={() => send(to, isGrowing)}
+        onClick={() => setTrafficPercent(targetPercent, isGrowing)}
       >
         {text}
       </Button>
@@ -76,11 +81,11 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
       action={
         <>
           {grows && percent < 100
-            ? button(`Hold at ${percent}%`, percent, false, false)
+            ? renderSplitButton(`Hold at ${percent}%`, percent, false, false)
             : percent < 100 &&
-              button('Increase gradually', percent === 0 ? nextShare(0) : percent, true, false)}
-          {button(`All to ${oldName}`, 0)}
-          {button(`All to ${newName}`, 100)}
+              renderSplitButton('Increase gradually', percent === 0 ? nextShare(0) : percent, true, false)}
+          {renderSplitButton(`All to ${oldName}`, 0)}
+          {renderSplitButton(`All to ${newName}`, 100)}
         </>
       }
     >
@@ -93,7 +98,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
           <div className={classes.sides}>
             <VersionSummary
               kind="old"
-              version={old}
+              version={oldVersion}
               name={oldName}
               percent={100 - percent}
               running={app.running}
@@ -119,7 +124,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
           name={newName}
           disabledReason={blocked ?? notReadyReason}
           isPending={change.isPending}
-          onSend={send}
+          onSend={setTrafficPercent}
         />
       </div>
       {next.wentBack !== '' && (
@@ -164,11 +169,11 @@ function Steps({ next: { percent, grows, since }, name, disabledReason, isPendin
   const remainingSeconds = useNowSelector((now) =>
     Math.max(0, Math.ceil((Date.parse(since) + SHARE_STEP_MS - now) / 60_000) * 60),
   )
-  const following = nextShare(percent)
+  const nextPercent = nextShare(percent)
   const timeOf = (step: number) => {
     if (step === percent) return <RelativeTime at={since} prefix="for" />
-    if (!grows || step < following) return null
-    const steps = shareSteps.indexOf(step) - shareSteps.indexOf(following)
+    if (!grows || step < nextPercent) return null
+    const steps = shareSteps.indexOf(step) - shareSteps.indexOf(nextPercent)
     const seconds = remainingSeconds + steps * (SHARE_STEP_MS / 1000)
     return seconds === 0 ? 'now' : `in ${formatSeconds(seconds)}`
   }
@@ -209,9 +214,9 @@ interface TaskLoad {
 
 function useLoadPerTask(serviceId: string): TaskLoad {
   const load = loadOfServices([serviceId], useMetrics())
-  const share = (value: number | null): number | null =>
+  const averagePerTask = (value: number | null): number | null =>
     value === null || load === null ? null : value / load.measured
-  return { cpu: share(load?.cpuPercent ?? null), memory: share(load?.memoryUsed ?? null) }
+  return { cpu: averagePerTask(load?.cpuPercent ?? null), memory: averagePerTask(load?.memoryUsed ?? null) }
 }
 
 interface VersionSummaryProps {
@@ -241,7 +246,7 @@ function VersionSummary({
   load,
   baseline,
 }: VersionSummaryProps) {
-  const unmeasured = running === 0 ? 'No running tasks' : 'Not measured yet'
+  const noMetricsReason = running === 0 ? 'No running tasks' : 'Not measured yet'
   const memoryChange =
     load.memory === null || !baseline?.memory
       ? 0
@@ -269,10 +274,12 @@ function VersionSummary({
           )}
         </dd>
         <dt>CPU per task</dt>
-        <dd>{load.cpu === null ? <UnknownValue reason={unmeasured} /> : `${formatLoad(load.cpu)} cores`}</dd>
+        <dd>
+          {load.cpu === null ? <UnknownValue reason={noMetricsReason} /> : `${formatLoad(load.cpu)} cores`}
+        </dd>
         <dt>Memory per task</dt>
         <dd data-more={memoryChange >= MIN_DIFFERENCE_PERCENT || undefined}>
-          {load.memory === null ? <UnknownValue reason={unmeasured} /> : formatBytes(load.memory)}
+          {load.memory === null ? <UnknownValue reason={noMetricsReason} /> : formatBytes(load.memory)}
           {Math.abs(memoryChange) >= MIN_DIFFERENCE_PERCENT &&
             `, ${memoryChange > 0 ? '+' : '−'}${Math.abs(memoryChange)}%`}
         </dd>

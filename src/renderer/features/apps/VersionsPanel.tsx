@@ -39,7 +39,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
     return { status: 'busy', word: `New, ${app.next.percent}%` }
   }
   const build = useDeployCommit(app)
-  const pruned = useAppBuilds().filter(
+  const prunedBuilds = useAppBuilds().filter(
     ({ app: name, state, commit }, index, all) =>
       name === app.name &&
       state === 'deployed' &&
@@ -101,7 +101,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
             </span>
           </li>
         ))}
-        {pruned.slice(0, MAX_PRUNED_ROWS).map(({ id, commit, subject, at, by }) => (
+        {prunedBuilds.slice(0, MAX_PRUNED_ROWS).map(({ id, commit, subject, at, by }) => (
           <li key={id} className={classes.version}>
             <StatusLabel status="idle">No image</StatusLabel>
             <span className={classes.mono}>{commit.slice(0, 7)}</span>

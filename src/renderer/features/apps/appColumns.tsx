@@ -34,10 +34,10 @@ export function appStatus({ app, service, isDeploying }: AppRow): LabeledStatus 
   return app.next === null ? status : { status: 'busy', word: 'Switching' }
 }
 
-const secondLine = ({ preview, source }: App): string =>
+const formatSubtitle = ({ preview, source }: App): string =>
   preview === undefined ? formatSource(source) : `preview of ${originOf(preview)}`
 
-export function appColumns(connectionId: string, settled: ThrottledMetrics): readonly Column<AppRow>[] {
+export function appColumns(connectionId: string, metrics: ThrottledMetrics): readonly Column<AppRow>[] {
   return [
     {
       id: 'status',
@@ -55,10 +55,10 @@ export function appColumns(connectionId: string, settled: ThrottledMetrics): rea
       id: 'name',
       label: 'App, repository',
       width: 200,
-      characters: ({ app }) => Math.max(app.name.length + (app.preview ? 3 : 0), secondLine(app).length),
+      characters: ({ app }) => Math.max(app.name.length + (app.preview ? 3 : 0), formatSubtitle(app).length),
       hideable: false,
       sortBy: ({ app }) => app.name,
-      text: ({ app }) => secondLine(app),
+      text: ({ app }) => formatSubtitle(app),
       cell: ({ app, service }) => (
         <>
           <div className={app.preview && classes.preview}>
@@ -66,8 +66,8 @@ export function appColumns(connectionId: string, settled: ThrottledMetrics): rea
               <ObjectName name={app.name} stack={service.stack} />
             </RowLink>
           </div>
-          <div className={classes.place} title={secondLine(app)}>
-            {secondLine(app)}
+          <div className={classes.place} title={formatSubtitle(app)}>
+            {formatSubtitle(app)}
           </div>
         </>
       ),
@@ -132,7 +132,7 @@ export function appColumns(connectionId: string, settled: ThrottledMetrics): rea
       sortBy: ({ service }) => service.desired,
       cell: ({ service }) => <ServiceReplicas service={service} />,
     },
-    ...servicesLoadColumns(({ service }: AppRow) => [service], settled)
+    ...servicesLoadColumns(({ service }: AppRow) => [service], metrics)
       .filter(({ id }) => id !== 'diskLoad')
       .map((column) => ({ ...column, width: 80, priority: 4 })),
     {

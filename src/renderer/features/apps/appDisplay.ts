@@ -49,42 +49,51 @@ export function getCommitStatus(
   formatTime: (iso: string) => string,
 ): CommitStatus {
   if (commits === undefined) return { status: 'idle', text: 'Not checked yet', commit: null, detail: '' }
-  const newest = newCommitOf(app, commits)?.slice(0, 12) ?? null
-  const short = newest?.slice(0, 7) ?? ''
+  const newCommit = newCommitOf(app, commits)?.slice(0, 12) ?? null
+  const shortHash = newCommit?.slice(0, 7) ?? ''
   const { length } = pendingCommits(app, commits)
   const pendingText =
     length === 0
-      ? `New commit ${short}`
+      ? `New commit ${shortHash}`
       : length === 1
         ? '1 pending commit'
         : `${length === MAX_COMMITS ? 'Over ' : ''}${length} pending commits`
-  const failed = builds.find((each) => each.app === app.name && each.commit === newest)
-  if (failed !== undefined && failed.state !== 'deployed')
-    return { status: 'bad', text: `Deploy of ${short} failed`, commit: newest, detail: failed.detail }
+  const lastBuild = builds.find((each) => each.app === app.name && each.commit === newCommit)
+  if (lastBuild !== undefined && lastBuild.state !== 'deployed')
+    return {
+      status: 'bad',
+      text: `Deploy of ${shortHash} failed`,
+      commit: newCommit,
+      detail: lastBuild.detail,
+    }
   if (commits.problem !== null) {
     const text =
       commits.readAt === null ? 'Not checked yet' : `Not checked since ${formatTime(commits.readAt)}`
-    return newest === null
+    return newCommit === null
       ? { status: 'warn', text, commit: null, detail: commits.problem }
-      : { status: 'warn', text: pendingText, commit: newest, detail: commits.problem }
+      : { status: 'warn', text: pendingText, commit: newCommit, detail: commits.problem }
   }
-  const skipped = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
+  const skippedCommit = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
   // The latest commit is built, but the user switched to another version.
-  if (newest === null && skipped !== null && findBuiltVersion(app, skipped) !== currentVersion(app))
+  if (
+    newCommit === null &&
+    skippedCommit !== null &&
+    findBuiltVersion(app, skippedCommit) !== currentVersion(app)
+  )
     return {
       status: 'idle',
-      text: `Skips ${skipped.slice(0, 7)}`,
+      text: `Skips ${skippedCommit.slice(0, 7)}`,
       commit: null,
       detail: 'Auto-deploy skips the latest commit and waits for the next one.',
     }
-  return newest === null
+  return newCommit === null
     ? { status: 'ok', text: 'No new commit', commit: null, detail: '' }
     : {
         status: 'warn',
         text: pendingText,
-        commit: newest,
+        commit: newCommit,
         detail:
-          skipped !== null
+          skippedCommit !== null
             ? 'Another commit was deployed instead. Auto-deploy waits for the next new commit.'
             : '',
       }

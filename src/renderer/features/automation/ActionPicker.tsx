@@ -10,8 +10,8 @@ import { errorData } from '../../api/followStream.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
-import { revisionsQuery } from '../stacks/editor/startingSource.ts'
-import { isBranch } from '../stacks/FollowBranch.tsx'
+import { revisionsQuery } from '../stacks/editor/initialStackSource.ts'
+import { isBranch } from '../stacks/GitAutoDeployControls.tsx'
 import { ruleChoices, type RuleChoice } from './ruleChoices.ts'
 
 interface ActionPickerProps {

@@ -6,7 +6,7 @@ import { Link, useSearchParams } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterStore, useConnectionId } from '../../api/cluster.ts'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
@@ -15,8 +15,8 @@ import { useRoleBlock } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
 import { CronjobProposals } from './CronjobProposals.tsx'
-import { openRule } from './EditRule.tsx'
-import { openNewRule } from './NewRule.tsx'
+import { openRuleEditor } from './RuleEditor.tsx'
+import { openNewRule } from './NewRuleDialog.tsx'
 import { SuggestedRules } from './SuggestedRules.tsx'
 import { RuleHostStatus } from './RuleHostStatus.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
@@ -27,7 +27,7 @@ import { useStacksBlock } from '../people/useStackScope.ts'
 const NO_RULES: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
 const nameOf = ({ name }: RuleRow): string => name
-const byState = { column: 'state', descending: false } as const
+const DEFAULT_SORT = { column: 'state', descending: false } as const
 
 const ruleMenu = (showRuns: (id: string) => void): RowMenu<RuleRow> => ({
   label: ({ name }) => `Actions on ${name}`,
@@ -53,7 +53,7 @@ function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly 
           Change the labels of {action.service}
         </Menu.Item>
       ) : (
-        <Menu.Item disabled={blocked !== null} onClick={() => openRule(rule, store.get())}>
+        <Menu.Item disabled={blocked !== null} onClick={() => openRuleEditor(rule, store.get())}>
           Edit…
         </Menu.Item>
       )}
@@ -66,7 +66,7 @@ export function AutomationPage() {
   const client = useClient()
   const store = useClusterStore()
   const connectionId = useConnectionId()
-  const { value, error } = useLatest(
+  const { value, error } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
   const alerts = useAlertRules().data?.rules
@@ -75,10 +75,10 @@ export function AutomationPage() {
   const blocked = useRoleBlock()
   const stacksBlocked = useStacksBlock()
   const [params, setParams] = useSearchParams()
-  const shownId = params.get('rule')
+  const selectedRuleId = params.get('rule')
   const showRuns = useCallback(
     (id: string | null) => {
-      if (id === shownId) return
+      if (id === selectedRuleId) return
       setParams(
         (current) => {
           const next = new URLSearchParams(current)
@@ -89,24 +89,25 @@ export function AutomationPage() {
         { replace: true },
       )
     },
-    [shownId, setParams],
+    [selectedRuleId, setParams],
   )
   const menu = useMemo(() => ruleMenu(showRuns), [showRuns])
   const followedStacks = rows.flatMap(({ when, actions: [action] }) =>
     when.kind === 'commit' && action?.kind === 'stack.deployNewest' ? action.stack : [],
   )
-  const follow = (on: boolean) => client.automation.followLabels({ connectionId, on }).catch(notifyError)
-  const labels = (
+  const setFollowLabels = (on: boolean) =>
+    client.automation.followLabels({ connectionId, on }).catch(notifyError)
+  const followLabelsSwitch = (
     <Switch
       size="xs"
       label="Follow autoscaler labels"
       title="Autoscales services that have the label swarm.autoscaler=true."
       checked={value?.followsLabels === true}
       disabled={value === null || (blocked ?? stacksBlocked) !== null}
-      onChange={(event) => void follow(event.currentTarget.checked)}
+      onChange={(event) => void setFollowLabels(event.currentTarget.checked)}
     />
   )
-  const create = (
+  const createButton = (
     <DisabledReason reason={blocked}>
       <Button
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
@@ -125,23 +126,26 @@ export function AutomationPage() {
       facets={ruleFacets}
       rowId={idOf}
       rowName={nameOf}
-      defaultSort={byState}
+      defaultSort={DEFAULT_SORT}
       reason={reasonOf}
 
       onOpen={({ id }) => showRuns(id)}
       pane={RulePane}
       menu={menu}
       paneBelow
-      paneControl={{ id: rows.some(({ id }) => id === shownId) ? shownId : null, onChange: showRuns }}
+      paneControl={{
+        id: rows.some(({ id }) => id === selectedRuleId) ? selectedRuleId : null,
+        onChange: showRuns,
+      }}
       note={
         <>
           <RuleHostStatus missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
-            {labels}
+            {followLabelsSwitch}
           </RuleHostStatus>
           <CronjobProposals rules={rows} />
         </>
       }
-      create={create}
+      create={createButton}
       error={error}
       loading={value === null ? 'Loading rules' : null}
       empty={

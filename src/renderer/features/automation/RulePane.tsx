@@ -6,7 +6,7 @@ import { commandLine } from '../../../shared/actions/index.ts'
 import type { AutomationRun } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterStore } from '../../api/cluster.ts'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -20,7 +20,7 @@ import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { CommandOutput } from '../terminals/CommandOutput.tsx'
-import { openRule } from './EditRule.tsx'
+import { openRuleEditor } from './RuleEditor.tsx'
 import type { RuleRow } from './ruleColumns.tsx'
 import { ProblemNotice } from './ruleProblems.tsx'
 import { formatDay, stateOf } from './ruleLabels.ts'
@@ -39,7 +39,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
   const store = useClusterStore()
   const blocked = useRoleBlock()
   const { connectionId, id } = rule
-  const { value, error } = useLatest(
+  const { value, error } = useLatestStreamItem(
     useCallback(
       (signal) => client.automation.watch({ connectionId, runsOf: id }, { signal }),
       [client, connectionId, id],
@@ -65,7 +65,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
           )}
           {!rule.fromLabels && (
             <DisabledReason reason={blocked}>
-              <Button variant="default" onClick={() => openRule(rule, store.get())}>
+              <Button variant="default" onClick={() => openRuleEditor(rule, store.get())}>
                 Edit…
               </Button>
             </DisabledReason>

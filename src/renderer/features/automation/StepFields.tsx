@@ -7,7 +7,7 @@ import type { ClusterSnapshot } from '../../api/cluster.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
-import { SpaceChoices } from '../images/SpaceChoices.tsx'
+import { PruneOptionsFields } from '../images/PruneOptionsFields.tsx'
 import { isScalable, nodeOptions, stacksOf } from './ruleChoices.ts'
 import {
   allowsManyTargets,
@@ -59,8 +59,8 @@ export function summaryOf(action: Action): string | null {
     return action.newest === undefined ? `To ${action.image}` : IMAGE_POLICIES[action.newest]
   if (action.kind === 'service.exec') return [action.command].flat().join(' ')
   if (action.kind !== 'backup.create') return null
-  const kept = formatPlural(action.keep?.copies ?? 7, 'backup')
-  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${kept}`.replace(
+  const retentionLabel = formatPlural(action.keep?.copies ?? 7, 'backup')
+  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${retentionLabel}`.replace(
     /^all/,
     'All',
   )
@@ -154,7 +154,7 @@ function TargetField({ step, cluster, errors, isByLoad, onChange }: StepFieldsPr
 function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   const { template: action } = step
   const set = (change: Readonly<Record<string, unknown>>) => onChange(withSettings(step, change))
-  const text = (field: string, label: string, value: string, description?: string) => (
+  const renderTextField = (field: string, label: string, value: string, description?: string) => (
     <TextInput
       label={label}
       description={description}
@@ -165,7 +165,7 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
       spellCheck={false}
     />
   )
-  const select = (field: string, label: string, value: string, data: readonly string[]) => (
+  const renderSelect = (field: string, label: string, value: string, data: readonly string[]) => (
     <Select
       label={label}
       data={[...new Set([...data, value])]}
@@ -175,7 +175,7 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
       error={errors[field]}
     />
   )
-  const nodes = (selected: string[]) => (
+  const renderNodeSelect = (selected: string[]) => (
     <MultiSelect
       label="Nodes"
       data={withSelected([{ value: allNodes, label: 'All nodes' }, ...nodeOptions(cluster)], selected)}
@@ -189,16 +189,16 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   if (action.kind === 'image.prune')
     return (
       <>
-        {nodes(action.nodes)}
-        <SpaceChoices value={action} isRule onChange={set} />
+        {renderNodeSelect(action.nodes)}
+        <PruneOptionsFields value={action} isRule onChange={set} />
         {errors['kinds'] !== undefined && <Input.Error role="alert">{errors['kinds']}</Input.Error>}
       </>
     )
   if (action.kind === 'image.pull')
     return (
       <>
-        {text('image', 'Image', action.image)}
-        {nodes(action.nodes)}
+        {renderTextField('image', 'Image', action.image)}
+        {renderNodeSelect(action.nodes)}
       </>
     )
   if (action.kind === 'cluster.rebalance')
@@ -224,9 +224,9 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   if (action.kind === 'backup.test')
     return (
       <>
-        {text('name', 'Volume or database', action.name)}
-        {text('destination', 'Destination', action.destination)}
-        {text(
+        {renderTextField('name', 'Volume or database', action.name)}
+        {renderTextField('destination', 'Destination', action.destination)}
+        {renderTextField(
           'copy',
           'Backup',
           action.copy,
@@ -235,8 +235,10 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
       </>
     )
   if (action.kind === 'node.availability')
-    return select('availability', 'Availability', action.availability, ['active', 'pause', 'drain'])
-  if (action.kind === 'stack.deployNewest') return select('stack', 'Stack', action.stack, stacksOf(cluster))
-  if (action.kind === 'swarm.rotateToken') return select('role', 'Token', action.role, ['worker', 'manager'])
-  return action.kind === 'cluster.testOverlay' ? text('image', 'Image', action.image) : null
+    return renderSelect('availability', 'Availability', action.availability, ['active', 'pause', 'drain'])
+  if (action.kind === 'stack.deployNewest')
+    return renderSelect('stack', 'Stack', action.stack, stacksOf(cluster))
+  if (action.kind === 'swarm.rotateToken')
+    return renderSelect('role', 'Token', action.role, ['worker', 'manager'])
+  return action.kind === 'cluster.testOverlay' ? renderTextField('image', 'Image', action.image) : null
 }

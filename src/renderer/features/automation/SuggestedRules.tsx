@@ -13,8 +13,8 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
-import { openRule } from './EditRule.tsx'
-import { openNewRule } from './NewRule.tsx'
+import { openRuleEditor } from './RuleEditor.tsx'
+import { openNewRule } from './NewRuleDialog.tsx'
 import { freeSpaceOnAllNodes, SCALE_BY_LOAD } from './ruleChoices.ts'
 import { InitialTrigger, localTimeZone } from './useTrigger.ts'
 import classes from './Automation.module.css'
@@ -84,7 +84,7 @@ export function SuggestedRules() {
     <div className={classes.proposals}>
       {hasFullAccess &&
         suggestion(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space…', 'when a disk fills', () =>
-          openRule(
+          openRuleEditor(
             {
               name: 'Free space on full nodes',
               when: { kind: 'alert', rule: 'disk' },

@@ -41,14 +41,14 @@ export const nodeOptions = ({ nodes }: Pick<ClusterSnapshot, 'nodes'>): Option[]
 
 export const isScalable = ({ mode }: Service): boolean => mode.kind === 'replicated'
 
-const named = (names: readonly string[]): Option[] => names.map((name) => ({ value: name, label: name }))
+const toOptions = (names: readonly string[]): Option[] => names.map((name) => ({ value: name, label: name }))
 
 export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
   const { connection, services } = cluster
   const find = (name: string) => services.find((service) => service.name === name)
-  const servicesWhere = (fits: (service: Service) => boolean, label = 'Service') => ({
+  const getServiceTargets = (predicate: (service: Service) => boolean, label = 'Service') => ({
     label,
-    options: named(services.filter(fits).map(({ name }) => name)),
+    options: toOptions(services.filter(predicate).map(({ name }) => name)),
     whenEmpty: `This cluster has no suitable ${label.toLowerCase()}.`,
   })
   const nodes = { label: 'Node', options: nodeOptions(cluster), whenEmpty: 'The nodes are not known yet.' }
@@ -69,7 +69,7 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
       group: 'Services',
       label: 'Run a job',
       targets: {
-        ...servicesWhere(runsToCompletion, 'Job'),
+        ...getServiceTargets(runsToCompletion, 'Job'),
         whenEmpty: 'This cluster has no jobs. Create a service in a job mode first.',
       },
       create: restart,
@@ -78,7 +78,7 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
     {
       group: 'Services',
       label: 'Run a command in a container',
-      targets: servicesWhere((service) => !isJob(service)),
+      targets: getServiceTargets((service) => !isJob(service)),
       create: (service) => ({
         kind: 'service.exec',
         service,
@@ -90,7 +90,7 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
     {
       group: 'Services',
       label: 'Update the image of a service',
-      targets: servicesWhere(() => true),
+      targets: getServiceTargets(() => true),
       create: (service) => ({
         kind: 'service.image',
         service,
@@ -102,16 +102,16 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
     {
       group: 'Services',
       label: 'Restart a service',
-      targets: servicesWhere((service) => !runsToCompletion(service)),
+      targets: getServiceTargets((service) => !runsToCompletion(service)),
       create: restart,
       name: (service) => `Restart ${service}`,
     },
-    { group: 'Services', label: 'Scale a service', targets: servicesWhere(isScalable), create: scale },
+    { group: 'Services', label: 'Scale a service', targets: getServiceTargets(isScalable), create: scale },
     {
       group: 'Services',
       label: SCALE_BY_LOAD,
       trigger: 'load',
-      targets: servicesWhere(isScalable),
+      targets: getServiceTargets(isScalable),
       create: scale,
     },
     {
@@ -120,7 +120,7 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
       trigger: 'commit',
       targets: {
         label: 'Stack',
-        options: named(stacksOf(cluster)),
+        options: toOptions(stacksOf(cluster)),
         whenEmpty: 'This cluster has no stacks.',
       },
       create: (stack) => ({ kind: 'stack.deployNewest', stack }),

@@ -12,7 +12,7 @@ import { useRoleBlock } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { isOrphanedRule } from './ruleLabels.ts'
 
-const TAKE_OVER = 'Check what the rule does. If you turn it on, you become its owner.'
+const TAKE_OVER_HINT = 'Check what the rule does. If you turn it on, you become its owner.'
 
 const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
   clusterUnreachable: 'The rule continues when the cluster is reachable again.',
@@ -24,8 +24,8 @@ const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
   noCapacity: 'Add a node, or lower the reservations of the service.',
   staleData: 'The rule changes nothing until current data is available.',
   repository: 'Check the address, the branch and the credentials of the repository.',
-  tokenRevoked: TAKE_OVER,
-  tokenExpired: TAKE_OVER,
+  tokenRevoked: TAKE_OVER_HINT,
+  tokenExpired: TAKE_OVER_HINT,
 }
 
 /** Returns the warning or error to show below a rule's table row, if any. */
@@ -54,7 +54,7 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
   const { id, on, problem } = rule
   const isOrphaned = isOrphanedRule(rule)
   if (problem === null || !(on || isOrphaned)) return null
-  const turnOn = (
+  const turnOnButton = (
     <DisabledReason reason={blocked}>
       <Button
         size="xs"
@@ -66,7 +66,7 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
     </DisabledReason>
   )
   return (
-    <AttentionNotice tone="warn" title={problem.text} actions={isOrphaned ? turnOn : undefined}>
+    <AttentionNotice tone="warn" title={problem.text} actions={isOrphaned ? turnOnButton : undefined}>
       Started <RelativeTime at={problem.since} suffix="ago" />. {REMEDIES[problem.code]}
     </AttentionNotice>
   )

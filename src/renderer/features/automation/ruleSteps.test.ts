@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
-import { applyDialog, toSteps, withTargets } from './ruleSteps.ts'
+import { applyEditedActions, toSteps, withTargets } from './ruleSteps.ts'
 
 const update = (service: string, more: object = {}) =>
   action.parse({ kind: 'service.image', service, image: `${service}:1.0`, newest: 'patch', ...more })
@@ -45,6 +45,6 @@ test('nodes that are drained in one step reference each other', () => {
 
 test('a command that is edited for one service changes for the whole step', () => {
   const exec = (service: string, command: string) => action.parse({ kind: 'service.exec', service, command })
-  const [step] = applyDialog(onlyStep(exec('a', 'old'), exec('b', 'old')), [exec('a', 'new')])
+  const [step] = applyEditedActions(onlyStep(exec('a', 'old'), exec('b', 'old')), [exec('a', 'new')])
   expect(step?.actions).toEqual([exec('a', 'new'), exec('b', 'new')])
 })

@@ -40,13 +40,13 @@ const settingsOf = (action: Action): string =>
 export function toSteps(actions: readonly Action[]): RuleStep[] {
   const steps: Array<RuleStep & { actions: Action[] }> = []
   for (const action of actions) {
-    const last = steps.at(-1)
-    const fits =
-      last !== undefined &&
+    const lastStep = steps.at(-1)
+    const belongsToLastStep =
+      lastStep !== undefined &&
       allowsManyTargets(action) &&
-      settingsOf(last.template) === settingsOf(action) &&
-      !last.actions.some((each) => targetOfAction(each) === targetOfAction(action))
-    if (fits) last.actions.push(action)
+      settingsOf(lastStep.template) === settingsOf(action) &&
+      !lastStep.actions.some((each) => targetOfAction(each) === targetOfAction(action))
+    if (belongsToLastStep) lastStep.actions.push(action)
     else steps.push({ key: ++lastKey, template: action, actions: [action] })
   }
   return steps
@@ -86,7 +86,7 @@ export const withSettings = (step: RuleStep, change: Readonly<Record<string, unk
 })
 
 /** Applies the actions edited in a dialog. If the dialog returns only one, its settings apply to all targets. */
-export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep[] {
+export function applyEditedActions(step: RuleStep, edited: readonly Action[]): RuleStep[] {
   const [first] = edited
   const actions =
     first === undefined || !('service' in first) || edited.length === step.actions.length
@@ -96,7 +96,7 @@ export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep
 }
 
 /** Validates a step. The error key `target` refers to the field that lists its services or nodes. */
-export function errorsOf({ template, actions }: RuleStep): FieldErrors {
+export function validateStep({ template, actions }: RuleStep): FieldErrors {
   if (actions.length === 0) return { target: `Choose a ${'service' in template ? 'service' : 'node'}.` }
   if ('nodes' in template && template.nodes.length === 0) return { nodes: 'Choose a node.' }
   if (template.kind === 'cluster.rebalance' && template.services.length === 0)
@@ -104,7 +104,7 @@ export function errorsOf({ template, actions }: RuleStep): FieldErrors {
   if (template.kind === 'image.prune' && removesNothing(template)) return { kinds: 'Choose what to remove.' }
   const [invalid] = actions
     .map((action) => validateAction(action))
-    .filter((read) => read.errors !== undefined)
+    .filter((result) => result.errors !== undefined)
   return invalid?.errors ?? {}
 }
 

@@ -7,7 +7,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
-import { withoutFrom } from '../actions/withoutFrom.ts'
+import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { useTrigger, type TriggerState } from './useTrigger.ts'
 
 /** Provided by the rule editor. If set, action dialogs pass their actions to this callback instead of running them. */
@@ -52,7 +52,7 @@ export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAs
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
       // Drop the `from` preconditions, because they may be outdated by the time the rule runs.
-      const ruleActions = withoutFrom(actions).map((each) => action.parse(each))
+      const ruleActions = withoutPreconditions(actions).map((each) => action.parse(each))
       if (apply !== null) return apply(ruleActions)
       const { when } = trigger
       if (when === null) return

@@ -18,7 +18,7 @@ import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceName } from './backupLabels.ts'
 import { DestinationForm } from './DestinationForm.tsx'
-import { useBackups, useDemoBlock } from './useBackups.ts'
+import { useBackups, useDemoDisabledReason } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type BackupSelection =
@@ -71,7 +71,7 @@ const isSelected = (
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 
-const isCount = (value: string | number, min: number, max: number): value is number =>
+const isIntegerInRange = (value: string | number, min: number, max: number): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
 
 const sourceLabel = (source: DataSource): string =>
@@ -93,7 +93,7 @@ interface BackupValues {
 export function BackUpDialog({ connectionId, selection, control, editing }: BackUpDialogProps) {
   const initial = editing?.action
   const { reading, error, again: refresh } = useBackups(connectionId)
-  const demoBlock = useDemoBlock(connectionId)
+  const demoBlock = useDemoDisabledReason(connectionId)
   const [isAdding, setAdding] = useState(false)
   const form = useFormState<BackupValues>({
     initial: {
@@ -112,7 +112,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     form.values
   const [isRule, setRule] = useState(editing !== undefined)
   const destinations = reading?.destinations ?? []
-  const found = useMemo(() => {
+  const selectedSources = useMemo(() => {
     if (initial !== undefined) return sources
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
@@ -120,37 +120,40 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   // Selected services with no data to back up are passed separately, so the preview and result still list them.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
-    const covered = new Set(
+    const servicesWithData = new Set(
       reading?.data.flatMap((each) => (isSelected(selection, each) ? each.services : [])),
     )
-    return selection.names.filter((name) => !covered.has(name))
+    return selection.names.filter((name) => !servicesWithData.has(name))
   }, [selection, reading])
   // A backup of services uses a fixed list of sources, so wait until every node has reported its volumes.
-  const isFound =
+  const areSourcesLoaded =
     selection.kind === 'sources' ||
     reading?.ended === true ||
-    (selection.kind === 'stack' && found.length > 0)
+    (selection.kind === 'stack' && selectedSources.length > 0)
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
   const keep = useMemo(
-    () => (isCount(copies, 1, 1000) && isCount(days, 0, 3650) ? { copies, days } : undefined),
+    () =>
+      isIntegerInRange(copies, 1, 1000) && isIntegerInRange(days, 0, 3650) ? { copies, days } : undefined,
     [copies, days],
   )
   const hasRetention = isRule || deletesOlder
-  const testInterval = !testsRestore ? 0 : isCount(testEveryDays, 1, 365) ? testEveryDays : undefined
+  const testInterval = !testsRestore ? 0 : isIntegerInRange(testEveryDays, 1, 365) ? testEveryDays : undefined
   const isValid =
     destination !== '' && (keep !== undefined || !hasRetention) && (testInterval !== undefined || !isRule)
   const backup = useMemo(
     (): BackupAction => ({
       kind: 'backup.create',
       // Pass the stack name instead of its sources, so that a rule also covers volumes added later.
-      ...(selection.kind === 'stack' ? { sources: [], stack: selection.name } : { sources: [...found] }),
+      ...(selection.kind === 'stack'
+        ? { sources: [], stack: selection.name }
+        : { sources: [...selectedSources] }),
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
       meanwhile,
     }),
-    [selection, found, reportedServices, destination, meanwhile],
+    [selection, selectedSources, reportedServices, destination, meanwhile],
   )
   // Omit `keep` when previewing a new rule, because the rule has no old backups to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
@@ -180,20 +183,22 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         />
       </div>
     )
-  if (!isFound) return <LoadingRows label="Looking for data" rows={3} />
-  if (reading !== null && selection.kind !== 'sources' && found.length === 0) {
+  if (!areSourcesLoaded) return <LoadingRows label="Looking for data" rows={3} />
+  if (reading !== null && selection.kind !== 'sources' && selectedSources.length === 0) {
     const unsupported = reading.unsupported
       .filter((mount) =>
         selection.kind === 'stack' ? mount.stack === selection.name : selection.names.includes(mount.service),
       )
       .map(({ service, target }) => `${service} at ${target}`)
-    const unread = reading.nodes.flatMap(({ hostname, error: failure }) => (failure === null ? [] : hostname))
+    const unreadableNodes = reading.nodes.flatMap(({ hostname, error: failure }) =>
+      failure === null ? [] : hostname,
+    )
     return (
       <div className={classes.form}>
         <p className={classes.intro}>
           No named volume or database was found for {describeSelection(selection)}.
-          {unread.length > 0 &&
-            ` The volumes of ${unread.join(', ')} could not be read, so its data may be there.`}
+          {unreadableNodes.length > 0 &&
+            ` The volumes of ${unreadableNodes.join(', ')} could not be read, so its data may be there.`}
           {unsupported.length > 0 &&
             ` These mounts are not supported, so their data is not backed up: ${unsupported.join(', ')}.`}
         </p>
@@ -207,7 +212,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     )
   }
   const hasSource = (kind: DataSource['kind']): boolean =>
-    found.length === 0 || found.some((source) => source.kind === kind)
+    selectedSources.length === 0 || selectedSources.some((source) => source.kind === kind)
   const names = [...new Set([...destinations.map(({ name }) => name), destination])]
   // Include the rule's sources even if they no longer exist, so that the user can deselect them.
   const choices = new Map(
@@ -264,7 +269,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
             min={1}
             max={1000}
             clampBehavior="none"
-            error={isCount(copies, 1, 1000) ? undefined : 'Enter 1 to 1000.'}
+            error={isIntegerInRange(copies, 1, 1000) ? undefined : 'Enter 1 to 1000.'}
           />
           <NumberInput
             label="Keep all newer than (days)"
@@ -272,7 +277,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
             min={0}
             max={3650}
             clampBehavior="none"
-            error={isCount(days, 0, 3650) ? undefined : 'Enter 0 to 3650.'}
+            error={isIntegerInRange(days, 0, 3650) ? undefined : 'Enter 0 to 3650.'}
           />
         </div>
       )}

@@ -18,7 +18,7 @@ import { useBlocked } from '../actions/useBlocked.ts'
 import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import { StorageTabs } from '../storage/StorageTabs.tsx'
-import { openAcceptSize } from './AcceptSizeDialog.tsx'
+import { openAcceptSize } from './AcceptBackupSizeDialog.tsx'
 import { backupColumns } from './backupColumns.tsx'
 import { hasSizeWarning, idOf, findLastGoodBackup, stateOrder, getDataStatus } from './backupLabels.ts'
 import { openDestinations } from './DestinationsDialog.tsx'
@@ -221,16 +221,16 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
 
 function Summary({ reading, onChoose }: { readonly reading: BackupOverview; readonly onChoose: () => void }) {
   const { data, destinations } = reading
-  const expected = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
-  const backedUp = expected.filter(
+  const dataNeedingBackup = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
+  const backedUp = dataNeedingBackup.filter(
     (each) =>
       findLastGoodBackup(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
   )
-  const broken = destinations.filter(({ problem }) => problem !== null)
+  const failingDestinations = destinations.filter(({ problem }) => problem !== null)
   return (
     <div className={classes.status} role="status">
       <span>
-        {backedUp.length} of {expected.length} backed up
+        {backedUp.length} of {dataNeedingBackup.length} backed up
       </span>
       {destinations.length === 0 && (
         <Button size="xs" variant="subtle" onClick={onChoose}>
@@ -244,7 +244,7 @@ function Summary({ reading, onChoose }: { readonly reading: BackupOverview; read
             {formatBytes(storedBytes)} in {name}
           </span>
         ))}
-      {broken.map(({ name, problem }) => (
+      {failingDestinations.map(({ name, problem }) => (
         <span key={name}>
           {name}: {problem?.message}{' '}
           {isAvailable(problem) ? problem?.hint : 'Showing its last known backups.'}

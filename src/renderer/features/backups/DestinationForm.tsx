@@ -78,7 +78,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
     const saved = await client.backups.saveDestination({ ...draft, isNew })
     onSaved(saved.name)
   }
-  const text = (field: TextField, label: string, placeholder: string) => (
+  const renderTextField = (field: TextField, label: string, placeholder: string) => (
     <TextInput label={label} placeholder={placeholder} {...form.text(field)} {...plainText} />
   )
   const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
@@ -124,7 +124,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
               secretKnown={!isNew}
             />
           </fieldset>
-          {text('path', 'Remote folder', '/srv/backups')}
+          {renderTextField('path', 'Remote folder', '/srv/backups')}
           <JumpFields
             jump={formValues.ssh.jump}
             onChange={(jump) => set({ ssh: { ...formValues.ssh, jump } })}
@@ -135,13 +135,13 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
       )}
       {kind === 's3' && (
         <>
-          {text('url', 'Address', 'https://s3.eu-central-1.amazonaws.com')}
+          {renderTextField('url', 'Address', 'https://s3.eu-central-1.amazonaws.com')}
           <div className={dialog.two}>
-            {text('bucket', 'Bucket', 'backups')}
-            {text('folder', 'Folder (optional)', 'swarms')}
+            {renderTextField('bucket', 'Bucket', 'backups')}
+            {renderTextField('folder', 'Folder (optional)', 'swarms')}
           </div>
           <div className={dialog.two}>
-            {text('accessKey', 'Access key', '')}
+            {renderTextField('accessKey', 'Access key', '')}
             <PasswordInput
               label="Secret key"
               placeholder={isNew ? '' : 'Leave empty to keep the saved one'}
@@ -150,7 +150,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
               visibilityToggleButtonProps={{ 'aria-label': 'Show the secret key' }}
             />
           </div>
-          {text('region', 'Region', 'us-east-1')}
+          {renderTextField('region', 'Region', 'us-east-1')}
         </>
       )}
       {!isEncrypted && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
@@ -230,8 +230,8 @@ function validateValues(
   destination: DestinationState | null,
 ): Validated<Draft> {
   const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = formValues
-  const before = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
-  const ssh = kind === 'ssh' ? readForm({ ...formValues.ssh, name: 'destination' }, before) : null
+  const previousEndpoint = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
+  const ssh = kind === 'ssh' ? readForm({ ...formValues.ssh, name: 'destination' }, previousEndpoint) : null
   const place =
     kind === 'folder'
       ? { kind, path }

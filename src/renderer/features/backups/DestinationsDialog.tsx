@@ -18,7 +18,7 @@ import typography from '../../ui/typography.module.css'
 import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { formatLocation } from './backupLabels.ts'
 import { DestinationForm } from './DestinationForm.tsx'
-import { useDemoBlock } from './useBackups.ts'
+import { useDemoDisabledReason } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 const destinationsKey = ['backupDestinations'] as const
@@ -52,7 +52,7 @@ function Destinations({ connectionId, onChanged, onClose, startWithForm }: Desti
     queryKey: [...destinationsKey, connectionId],
     queryFn: () => client.backups.destinations({ connectionId }),
   })
-  const demoBlock = useDemoBlock(connectionId)
+  const demoBlock = useDemoDisabledReason(connectionId)
   const blocked = useGlobalRoleBlock() ?? demoBlock
   const [edited, setEdited] = useState<DestinationState | 'new' | null>(
     startWithForm && blocked === null ? 'new' : null,

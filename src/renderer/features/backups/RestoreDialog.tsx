@@ -51,11 +51,11 @@ const formatDaySuffix = (iso: string): string =>
     .toLowerCase()
 
 function BackupStatus({ backup }: { readonly backup: BackupSummary }) {
-  const shown = getBackupStatus(backup)
-  if (shown === null) return null
+  const backupStatus = getBackupStatus(backup)
+  if (backupStatus === null) return null
   return (
     <span title={backup.tested?.detail}>
-      <StatusLabel status={shown.status}>{shown.word}</StatusLabel>
+      <StatusLabel status={backupStatus.status}>{backupStatus.word}</StatusLabel>
     </span>
   )
 }
@@ -66,18 +66,23 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const cluster = useLiveCluster(connectionId)?.get()
   const nodes = [...(cluster?.nodes ?? [])]
   // Include services that have lost their data, such as after a node failure, because they need the restore.
-  const users = (cluster?.services ?? []).filter((service) => data.services.includes(service.name))
-  const services = users.map((service) => service.name).join(', ')
+  const dependentServices = (cluster?.services ?? []).filter((service) =>
+    data.services.includes(service.name),
+  )
+  const services = dependentServices.map((service) => service.name).join(', ')
   // Computed once, so that a change in the cluster does not change the form while the user reads it.
-  const [defaults] = useState(() => restoreDefaults(data, users, nodes))
-  const first = defaults.backup
-  const ready = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
+  const [defaults] = useState(() => restoreDefaults(data, dependentServices, nodes))
+  const defaultBackup = defaults.backup
+  const readyHostnames = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
   const form = useFormState<RestoreValues>({
     initial: { chosen: '', isInPlace: false, volume: null, node: '', move: defaults.move },
-    suggested: { chosen: first === undefined ? '' : keyOf(first), node: defaults.node ?? ready[0] ?? '' },
+    suggested: {
+      chosen: defaultBackup === undefined ? '' : keyOf(defaultBackup),
+      node: defaults.node ?? readyHostnames[0] ?? '',
+    },
   })
   const { chosen, isInPlace, node, move } = form.values
-  const backup = copies.find((each) => keyOf(each) === chosen) ?? first
+  const backup = copies.find((each) => keyOf(each) === chosen) ?? defaultBackup
   if (backup === undefined) return null
   const volume = form.values.volume ?? `${name}-${formatDaySuffix(backup.createdAt)}`
   const action: ActionInput = {
@@ -90,7 +95,8 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const { errors } = validateAction(action)
   const isUsed = services !== ''
   const isShare = typeof data.share === 'string'
-  const lastFull = backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
+  const lastFullBackup =
+    backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
   const newest = copies.find(isUsable)
   return (
     <DraftActionForm
@@ -119,7 +125,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   name="copy"
                   checked={each === backup}
                   onChange={() => form.set({ chosen: keyOf(each) })}
-                  data-autofocus={each === first || undefined}
+                  data-autofocus={each === defaultBackup || undefined}
                 />
                 <span className={classes.timestamp}>{formatExact(each.createdAt)}</span>
                 <BackupStatus backup={each} />
@@ -132,9 +138,9 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
           </span>
           {backup.undersized === true && (
             <StatusLabel status="warn">
-              {lastFull === undefined
+              {lastFullBackup === undefined
                 ? 'This backup is unusually small'
-                : `Unusually small. The last full backup is from ${formatExact(lastFull.createdAt)}`}
+                : `Unusually small. The last full backup is from ${formatExact(lastFullBackup.createdAt)}`}
             </StatusLabel>
           )}
           {newest !== undefined && newest.createdAt > backup.createdAt && (
@@ -187,7 +193,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                 />
                 <Select
                   label="Node"
-                  data={[...new Set(ready)]}
+                  data={[...new Set(readyHostnames)]}
                   {...form.select('node')}
                   {...searchableSelectProps}
                 />

@@ -12,20 +12,20 @@ const KINDS: Readonly<Record<UnsupportedMount['kind'], string>> = {
   anonymous: 'anonymous volume',
   cluster: 'cluster volume',
 }
-const MAX_UNFOLDED = 2
+const COLLAPSE_THRESHOLD = 2
 
 export function UnsupportedMounts({ mounts }: { readonly mounts: readonly UnsupportedMount[] }) {
   const [isOpen, setOpen] = useState(false)
   if (mounts.length === 0) return null
-  const canFold = mounts.length > MAX_UNFOLDED
+  const isCollapsible = mounts.length > COLLAPSE_THRESHOLD
   return (
     <section className={notice.missing} aria-label="Mounts that cannot be backed up">
       <StatusGlyph status={mounts.every(({ excluded }) => excluded) ? 'idle' : 'warn'} size={14} />
       <div className={notice.missingWords}>
         <b>{formatPlural(mounts.length, 'mount')} cannot be backed up.</b> Use a named volume for data that
         you need.
-        {(isOpen || !canFold) && (
-          <ul className={classes.mounts} tabIndex={canFold ? 0 : undefined}>
+        {(isOpen || !isCollapsible) && (
+          <ul className={classes.mounts} tabIndex={isCollapsible ? 0 : undefined}>
             {mounts.map(({ service, kind, source, target, excluded }) => (
               <li key={`${service} ${target}`}>
                 <b>{service}</b>: {KINDS[kind]} {source} at {target}
@@ -35,7 +35,7 @@ export function UnsupportedMounts({ mounts }: { readonly mounts: readonly Unsupp
           </ul>
         )}
       </div>
-      {canFold && (
+      {isCollapsible && (
         <div className={notice.missingButtons}>
           <Button size="xs" variant="subtle" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? 'Hide mounts' : 'Show mounts'}

@@ -81,8 +81,12 @@ export const backupColumns = ({
     highestFirst: true,
     sortBy: (data) => findLastGoodBackup(data)?.createdAt ?? null,
     cell: (data) => {
-      const good = findLastGoodBackup(data)
-      return good === undefined ? <Dash label="never" /> : <RelativeTime at={good.createdAt} suffix="ago" />
+      const lastGoodBackup = findLastGoodBackup(data)
+      return lastGoodBackup === undefined ? (
+        <Dash label="never" />
+      ) : (
+        <RelativeTime at={lastGoodBackup.createdAt} suffix="ago" />
+      )
     },
   },
   {

@@ -14,7 +14,7 @@ export function useBackups(connectionId: string): NodeScan<BackupOverview> {
 }
 
 /** Returns the reason that destinations are read-only in the demo, or null for a real cluster. */
-export const useDemoBlock = (connectionId: string): string | null =>
+export const useDemoDisabledReason = (connectionId: string): string | null =>
   useConnections().list?.some(({ connection }) => connection.id === connectionId && connection.demo)
     ? 'The demo keeps its backups in a temporary folder'
     : null

@@ -23,13 +23,13 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
   const act = useActionDialog()
   const blocked = useBlocked('admin')
   const descriptionId = useId()
-  const on = details?.autolock ?? false
+  const isEnabled = details?.autolock ?? false
   const confirmAndShowKey = (action: ActionInput) =>
     openDialog(provisionalTitle([action]), (control) => (
       <UnlockKeyDialog connectionId={connectionId} action={action} control={control} />
     ))
-  const change = () =>
-    on
+  const toggleAutolock = () =>
+    isEnabled
       ? act({ kind: 'swarm.autolock', on: false })
       : confirmAndShowKey({ kind: 'swarm.autolock', on: true, keepKey: false })
   return (
@@ -40,8 +40,8 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
           <Switch
             aria-label="Autolock"
             aria-describedby={descriptionId}
-            checked={on}
-            onChange={blocked === null ? change : () => {}}
+            checked={isEnabled}
+            onChange={blocked === null ? toggleAutolock : () => {}}
             {...(blocked === null ? {} : { 'aria-disabled': true, 'data-disabled': true })}
             classNames={{ track: classes.switchTrack ?? '' }}
           />
@@ -53,12 +53,12 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
       ) : (
         <>
           <p id={descriptionId} className={classes.description}>
-            {on
+            {isEnabled
               ? `On. Each manager must be unlocked with the key after a restart. ${details.unlockKeyKept ? 'The key is saved in Swarmdeck.' : 'The key is not saved in Swarmdeck.'}`
               : "Off. Anyone with a copy of a manager's disk can read its Raft keys. With autolock on, each manager must be unlocked after a restart."}
             {blocked !== null && <span className={classes.faint}> {blocked}.</span>}
           </p>
-          {on && (
+          {isEnabled && (
             <div className={classes.buttons}>
               <DisabledReason reason={blocked}>
                 <Button

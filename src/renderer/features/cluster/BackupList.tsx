@@ -17,30 +17,30 @@ import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import classes from './Cluster.module.css'
-import { backupFileName, formatEngineVersion } from './backupFacts.ts'
+import { backupFileName, formatEngineVersion } from './backupHelpers.ts'
 
 const MAX_COLLAPSED_BACKUPS = 3
 
 export function BackupList({ backups }: { readonly backups: readonly Backup[] }) {
-  const [all, setAll] = useState(false)
-  const shown = all ? backups : backups.slice(0, MAX_COLLAPSED_BACKUPS)
+  const [showAll, setShowAll] = useState(false)
+  const visibleBackups = showAll ? backups : backups.slice(0, MAX_COLLAPSED_BACKUPS)
   return (
     <div className={classes.backups}>
       <ul aria-label="Backups">
-        {shown.map((backup) => (
+        {visibleBackups.map((backup) => (
           <BackupRow key={backup.id} backup={backup} />
         ))}
       </ul>
       {backups.length > MAX_COLLAPSED_BACKUPS && (
-        <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the newest ${MAX_COLLAPSED_BACKUPS}` : `Show all ${backups.length}`}
+        <Button variant="subtle" size="xs" aria-expanded={showAll} onClick={() => setShowAll(!showAll)}>
+          {showAll ? `Show the newest ${MAX_COLLAPSED_BACKUPS}` : `Show all ${backups.length}`}
         </Button>
       )}
     </div>
   )
 }
 
-interface Saving {
+interface SaveState {
   readonly stop: AbortController
   readonly progress: SaveProgress
 }
@@ -49,7 +49,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   const client = useClient()
   const { queryClient } = useApi()
   const blocked = useBlocked('admin')
-  const [saving, setSaving] = useState<Saving | null>(null)
+  const [saving, setSaving] = useState<SaveState | null>(null)
   const { at, node, bytes, sha256, autolock } = backup
 
   const save = async () => {

@@ -24,7 +24,7 @@ import { useNodeLinks } from '../nodes/useNodeLinks.ts'
 import { BackupList } from './BackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
-import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './backupFacts.ts'
+import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './backupHelpers.ts'
 import { useSwarmOperations } from './useSwarmDetails.ts'
 
 export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
@@ -39,11 +39,11 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const nodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
   const choices = useChoices(connectionId, nodes, nodeId)
   const list = backups.data
-  const last = list?.[0] ?? null
-  const first = choices[0]
+  const latestBackup = list?.[0] ?? null
+  const recommendedManager = choices[0]
   const disabledReason = isRunning
     ? 'A backup is in progress'
-    : first === undefined
+    : recommendedManager === undefined
       ? 'No manager is known yet'
       : null
   const backUp = () =>
@@ -57,7 +57,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
       560,
     )
   return (
-    <Panel title="Backup" flush action={list !== undefined && <Age last={last} />}>
+    <Panel title="Backup" flush action={list !== undefined && <Age last={latestBackup} />}>
       <div className={classes.body}>
         {backups.error !== null && (
           <ErrorNotice
@@ -69,11 +69,11 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
         {list === undefined && backups.error === null && <LoadingRows label="Loading backups" rows={2} />}
         {list !== undefined && (
           <p className={classes.description}>
-            {last === null ? (
+            {latestBackup === null ? (
               'This swarm has no backup yet. If you lose all managers, you lose its Raft state: the definitions of all services, secrets, configs and networks.'
             ) : (
               <>
-                The Raft state was last backed up <RelativeTime at={last.at} suffix="ago" />.
+                The Raft state was last backed up <RelativeTime at={latestBackup.at} suffix="ago" />.
               </>
             )}
           </p>
@@ -90,10 +90,11 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
             </Button>
           </DisabledReason>
         </div>
-        {first !== undefined && (
+        {recommendedManager !== undefined && (
           <p className={classes.note}>
-            Stops Docker on {first.name} for a few seconds, copies
-            {last === null ? ' the Raft state' : ` about ${formatBytes(last.bytes)}`}, then restarts Docker.{' '}
+            Stops Docker on {recommendedManager.name} for a few seconds, copies
+            {latestBackup === null ? ' the Raft state' : ` about ${formatBytes(latestBackup.bytes)}`}, then
+            restarts Docker.{' '}
             {describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length).message}
           </p>
         )}
@@ -104,8 +105,8 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
 }
 
 /** A separate component, so that the whole panel does not rerender every second. */
-function Age({ last }: { readonly last: Parameters<typeof backupAge>[0] }) {
-  const { status, word } = backupAge(last, useNow())
+function Age({ last: latestBackup }: { readonly last: Parameters<typeof backupAge>[0] }) {
+  const { status, word } = backupAge(latestBackup, useNow())
   return <StatusLabel status={status}>{word}</StatusLabel>
 }
 
@@ -120,28 +121,31 @@ interface BackUpDialogProps {
 
 function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProps) {
   const choices = useChoices(connectionId, nodes, nodeId, true)
-  const [chosen, setChosen] = useState<string | null>(null)
-  const node = chosen ?? choices[0]?.reference ?? ''
+  const [selectedNode, setSelectedNode] = useState<string | null>(null)
+  const node = selectedNode ?? choices[0]?.reference ?? ''
   const [consent, setConsent] = useState(false)
-  const { holds } = describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length)
+  const { holds: keepsQuorum } = describeBackupQuorum(
+    choices.length,
+    choices.filter((each) => each.reachable).length,
+  )
   // Preview as if consent were given, so that the user can read the consequences before agreeing.
-  const previewed = useMemo<readonly [ActionInput]>(
-    () => [{ kind: 'swarm.backup', node, consent: !holds }],
-    [node, holds],
+  const previewActions = useMemo<readonly [ActionInput]>(
+    () => [{ kind: 'swarm.backup', node, consent: !keepsQuorum }],
+    [node, keepsQuorum],
   )
   const name = choices.find((each) => each.reference === node)?.name ?? ''
   return (
     <ActionForm
       connectionId={connectionId}
-      actions={previewed}
+      actions={previewActions}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={`Back up ${name}`}
       provisional={`Back up ${name}`}
-      held={!holds && !consent}
+      held={!keepsQuorum && !consent}
     >
       {choices.length > 1 && (
-        <Radio.Group label="Manager to back up" value={node} onChange={setChosen}>
+        <Radio.Group label="Manager to back up" value={node} onChange={setSelectedNode}>
           <div className={classes.choices}>
             {choices.map((choice, index) => (
               <Radio
@@ -156,7 +160,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
           </div>
         </Radio.Group>
       )}
-      {!holds && (
+      {!keepsQuorum && (
         <Checkbox
           label="I accept that the swarm cannot be changed for a few seconds"
           checked={consent}

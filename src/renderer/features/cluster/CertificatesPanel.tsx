@@ -7,7 +7,7 @@ import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -28,7 +28,7 @@ import {
   type CertificateRow,
   certificateRows,
   nextToExpire,
-} from './certificateFacts.ts'
+} from './certificateExpiry.ts'
 import { useSwarmOperations } from './useSwarmDetails.ts'
 
 export interface CertificatesPanelProps {
@@ -44,7 +44,7 @@ export function CertificatesPanel({ connectionId, details }: CertificatesPanelPr
   const act = useActionDialog()
   const blocked = useBlocked('admin')
   const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
-  const { value, error } = useLatest(
+  const { value, error } = useLatestStreamItem(
     useCallback(
       (signal: AbortSignal) => client.swarm.certificates({ connectionId }, { signal }),
       [client, connectionId],
@@ -99,7 +99,7 @@ interface FactsProps {
 
 function Facts({ details: { ca, settings }, next }: FactsProps) {
   const lifetime = settings.certificateSeconds
-  const half = formatTimeLeft(lifetime / 2)
+  const halfLifetime = formatTimeLeft(lifetime / 2)
   return (
     <FactList
       facts={[
@@ -145,7 +145,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
                       {next.hostname},{' '}
                       {next.secondsLeft <= 0 ? 'expired' : `in ${formatTimeLeft(next.secondsLeft)}`}
                     </b>{' '}
-                    <span className={classes.faint}>renews when less than {half} remains</span>
+                    <span className={classes.faint}>renews when less than {halfLifetime} remains</span>
                   </>
                 ),
               },
@@ -174,8 +174,8 @@ function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
   const progress =
     operation?.progress ??
     (rows === null ? null : { done: rows.filter((each) => each.currentRoot).length, total: rows.length })
-  const missing = rows?.filter((each) => !each.currentRoot) ?? []
-  const down = missing.filter(({ nodeId }) => nodesById.get(nodeId)?.state !== 'ready')
+  const pendingNodes = rows?.filter((each) => !each.currentRoot) ?? []
+  const downNodes = pendingNodes.filter(({ nodeId }) => nodesById.get(nodeId)?.state !== 'ready')
   return (
     <div className={classes.rotation} role="status">
       <StatusLabel status="busy">The CA is being rotated</StatusLabel>
@@ -189,13 +189,15 @@ function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
           </span>
         </>
       )}
-      {missing.length > 0 && missing.length <= MAX_NAMED_NODES && (
-        <span className={classes.faint}>waiting for {formatList(missing.map((each) => each.hostname))}</span>
-      )}
-      {down.length > 0 && down.length === missing.length && (
+      {pendingNodes.length > 0 && pendingNodes.length <= MAX_NAMED_NODES && (
         <span className={classes.faint}>
-          {down.length === 1 ? 'This node is down' : 'These nodes are down'}. The rotation finishes once{' '}
-          {down.length === 1 ? 'it is' : 'they are'} back or removed
+          waiting for {formatList(pendingNodes.map((each) => each.hostname))}
+        </span>
+      )}
+      {downNodes.length > 0 && downNodes.length === pendingNodes.length && (
+        <span className={classes.faint}>
+          {downNodes.length === 1 ? 'This node is down' : 'These nodes are down'}. The rotation finishes once{' '}
+          {downNodes.length === 1 ? 'it is' : 'they are'} back or removed
         </span>
       )}
     </div>
@@ -211,7 +213,7 @@ interface CertificateBarsProps {
 const MAX_COLLAPSED_ROWS = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
-  const [all, setAll] = useState(false)
+  const [showAll, setShowAll] = useState(false)
   const reason = commonReason(rows)
   if (rows.length === 0) return <p className={classes.note}>No node has reported its certificate yet.</p>
   if (reason !== null && (rows.length > 1 || reason.code === 'host.noShell')) {
@@ -228,17 +230,17 @@ function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
       </div>
     )
   }
-  const shown = all ? rows : soonestFirst(rows, MAX_COLLAPSED_ROWS)
+  const visibleRows = showAll ? rows : soonestFirst(rows, MAX_COLLAPSED_ROWS)
   return (
     <>
       <ul className={classes.bars} aria-label="Node certificates">
-        {shown.map((row) => (
+        {visibleRows.map((row) => (
           <CertificateBar key={row.nodeId} connectionId={connectionId} row={row} />
         ))}
       </ul>
       {rows.length > MAX_COLLAPSED_ROWS && (
-        <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the ${MAX_COLLAPSED_ROWS} that expire first` : `Show all ${rows.length}`}
+        <Button variant="subtle" size="xs" aria-expanded={showAll} onClick={() => setShowAll(!showAll)}>
+          {showAll ? `Show the ${MAX_COLLAPSED_ROWS} that expire first` : `Show all ${rows.length}`}
         </Button>
       )}
     </>

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
 import { address } from '../../api/addresses.ts'
@@ -97,7 +97,11 @@ export function ClusterPage() {
 
 // Warns that Docker still gives new managers the address from before a restore, and offers to update it.
 
-function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: OldAddress }) {
+function OldAddressNotice({
+  old: { nodeId, name, told: recordedAddress, now: currentAddress },
+}: {
+  readonly old: OldAddress
+}) {
   const act = useActionDialog()
   const blocked = useBlocked('admin')
   return (
@@ -112,9 +116,9 @@ function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: 
         </DisabledReason>
       }
     >
-      The swarm has {told} on record, but the node is now at {now}. A new manager could not reach it, and the
-      swarm would lose quorum. Add only workers until the address is updated. Updating it requires at least
-      one worker.
+      The swarm has {recordedAddress} on record, but the node is now at {currentAddress}. A new manager could
+      not reach it, and the swarm would lose quorum. Add only workers until the address is updated. Updating
+      it requires at least one worker.
     </AttentionNotice>
   )
 }

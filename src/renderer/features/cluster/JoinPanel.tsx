@@ -96,8 +96,8 @@ export function describeExtraManager(managers: number): string {
   if (next > 7) return 'more than 7 managers add little and slow down every change'
   if (toleratedFailures(next) === toleratedFailures(managers))
     return `a ${ordinal(next)} manager adds no fault tolerance, so aim for ${next + 1}`
-  const lost = toleratedFailures(next)
-  return `with a ${ordinal(next)} manager, ${lost} can fail`
+  const tolerated = toleratedFailures(next)
+  return `with a ${ordinal(next)} manager, ${tolerated} can fail`
 }
 
 // The full token is fetched only to show or copy it, and is never cached.
@@ -118,7 +118,7 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
   const client = useClient()
   const act = useActionDialog()
   const blocked = useBlocked('admin')
-  const [shown, setShown] = useState<string | null>(null)
+  const [revealedCommand, setRevealedCommand] = useState<string | null>(null)
   const [copied, setCopied] = useState(false)
   const unmount = useRef<AbortController | null>(null)
   useEffect(() => {
@@ -145,14 +145,15 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
       if (signal?.aborted !== true) notifyError(error)
     }
   }
-  const reveal = () => (shown === null ? void withCommand(setShown) : setShown(null))
+  const reveal = () =>
+    revealedCommand === null ? void withCommand(setRevealedCommand) : setRevealedCommand(null)
   const copy = () =>
     void withCommand(async (line) => {
       await navigator.clipboard.writeText(line)
       setCopied(true)
     })
   const name = names[role]
-  const toggleLabel = shown === null ? `Show the ${role} token` : `Hide the ${role} token`
+  const toggleLabel = revealedCommand === null ? `Show the ${role} token` : `Hide the ${role} token`
   return (
     <div className={classes.join} role="group" aria-label={`${name} join command`}>
       <div className={classes.joinHead}>
@@ -175,20 +176,20 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
         <pre
           tabIndex={0}
           className={classes.joinText}
-          data-whole={shown !== null || undefined}
+          data-whole={revealedCommand !== null || undefined}
           aria-label={`${name} join command`}
         >
-          {shown ?? <MaskedCommand masked={masked} joinAddress={joinAddress} />}
+          {revealedCommand ?? <MaskedCommand masked={masked} joinAddress={joinAddress} />}
         </pre>
         <DisabledReason reason={blocked}>
           <ActionIcon
             size="xs"
             aria-label={toggleLabel}
-            aria-pressed={shown !== null}
+            aria-pressed={revealedCommand !== null}
             title={toggleLabel}
             onClick={reveal}
           >
-            {shown === null ? (
+            {revealedCommand === null ? (
               <IconEye size={15} stroke={1.6} aria-hidden />
             ) : (
               <IconEyeOff size={15} stroke={1.6} aria-hidden />

@@ -2,7 +2,7 @@
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -18,7 +18,7 @@ import type { LabeledStatus } from '../../ui/status.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { useNodeLinks } from '../nodes/useNodeLinks.ts'
 import { describeQuorum } from '../overview/describeQuorum.ts'
-import { stripCommonPrefix } from '../overview/shortNames.ts'
+import { stripCommonPrefix } from '../overview/shortHostnames.ts'
 import classes from './Cluster.module.css'
 
 export function ManagersPanel() {

@@ -16,7 +16,7 @@ import {
   emptyCa,
   type CaForm,
   changedSettings,
-  lifeUnits,
+  lifetimeUnits,
   readSettings,
   rebaseSettings,
   settingsFormOf,
@@ -89,7 +89,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
           thousandSeparator=","
           clampBehavior="none"
         />
-        <Select aria-label="Certificate lifetime unit" data={lifeUnits} {...form.select('lifeUnit')} />
+        <Select aria-label="Certificate lifetime unit" data={lifetimeUnits} {...form.select('lifeUnit')} />
       </div>
       <ExternalCas
         cas={form.values.externalCas}

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './backupFacts.ts'
+import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './backupHelpers.ts'
 import {
   certificateRows,
   commonReason,
   formatTimeLeft,
   nextToExpire,
   soonestFirst,
-} from './certificateFacts.ts'
+} from './certificateExpiry.ts'
 import { ready } from '../../../testing/renderer/nodeFixtures.ts'
 import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'

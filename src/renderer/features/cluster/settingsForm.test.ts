@@ -3,7 +3,7 @@ import { settings } from '../../../testing/renderer/clusterFixtures.ts'
 import {
   changedSettings,
   emptyCa,
-  lifeUnitOf,
+  pickLifetimeUnit,
   readSettings,
   rebaseSettings,
   settingsFormOf,
@@ -18,7 +18,7 @@ describe('the settings form', () => {
   })
 
   it('shows the certificate lifetime in the largest whole unit', () => {
-    expect([90 * 86_400, 36 * 3600, 5400].map(lifeUnitOf)).toEqual(['days', 'hours', 'minutes'])
+    expect([90 * 86_400, 36 * 3600, 5400].map(pickLifetimeUnit)).toEqual(['days', 'hours', 'minutes'])
     const form = { ...settingsFormOf(from), certificateLife: '36', lifeUnit: 'hours' as const }
     expect(readSettings(form, from)).toEqual({ data: settings({ certificateSeconds: 129_600 }) })
   })

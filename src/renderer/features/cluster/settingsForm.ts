@@ -2,9 +2,9 @@
 import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
 import { validate, type Validated } from '../../ui/form/validation.ts'
 
-export const lifeUnits = ['minutes', 'hours', 'days'] as const
-export type LifeUnit = (typeof lifeUnits)[number]
-const unitSeconds: Readonly<Record<LifeUnit, number>> = { minutes: 60, hours: 3600, days: 86_400 }
+export const lifetimeUnits = ['minutes', 'hours', 'days'] as const
+export type LifetimeUnit = (typeof lifetimeUnits)[number]
+const unitSeconds: Readonly<Record<LifetimeUnit, number>> = { minutes: 60, hours: 3600, days: 86_400 }
 
 export interface CaForm {
   readonly url: string
@@ -20,7 +20,7 @@ export interface SettingsForm {
   readonly snapshotInterval: string | number
   readonly keepOldSnapshots: string | number
   readonly certificateLife: string | number
-  readonly lifeUnit: LifeUnit
+  readonly lifeUnit: LifetimeUnit
   readonly externalCas: readonly CaForm[]
 }
 
@@ -29,7 +29,7 @@ export const emptyCa = (): CaForm => ({ url: '', caCert: '', key: `ca${(nextKey 
 
 export function settingsFormOf(settings: SwarmSettings): SettingsForm {
   const { taskHistory, heartbeatSeconds, snapshotInterval, keepOldSnapshots, certificateSeconds } = settings
-  const lifeUnit = lifeUnitOf(certificateSeconds)
+  const lifeUnit = pickLifetimeUnit(certificateSeconds)
   return {
     taskHistory,
     heartbeatSeconds,
@@ -42,12 +42,12 @@ export function settingsFormOf(settings: SwarmSettings): SettingsForm {
 }
 
 /** The largest unit that gives a whole number. */
-export const lifeUnitOf = (seconds: number): LifeUnit =>
-  lifeUnits.findLast((unit) => seconds % unitSeconds[unit] === 0) ?? 'minutes'
+export const pickLifetimeUnit = (seconds: number): LifetimeUnit =>
+  lifetimeUnits.findLast((unit) => seconds % unitSeconds[unit] === 0) ?? 'minutes'
 
-export function readSettings(form: SettingsForm, from: SwarmSettings): Validated<SwarmSettings> {
+export function readSettings(form: SettingsForm, original: SwarmSettings): Validated<SwarmSettings> {
   const result = validate(swarmSettings, {
-    ...from,
+    ...original,
     taskHistory: numberOf(form.taskHistory),
     heartbeatSeconds: numberOf(form.heartbeatSeconds),
     snapshotInterval: numberOf(form.snapshotInterval),
@@ -55,34 +55,36 @@ export function readSettings(form: SettingsForm, from: SwarmSettings): Validated
     certificateSeconds: multiply(numberOf(form.certificateLife), unitSeconds[form.lifeUnit]),
     externalCas: form.externalCas.map(({ url, caCert }) => ({ url: url.trim(), caCert: caCert.trim() })),
   })
-  return result.data === undefined ? result : { data: ignoreWhitespaceChanges(result.data, from) }
+  return result.data === undefined ? result : { data: ignoreWhitespaceChanges(result.data, original) }
 }
 
 /** External CAs that differ only in surrounding whitespace count as unchanged. */
-function ignoreWhitespaceChanges(settings: SwarmSettings, from: SwarmSettings): SwarmSettings {
-  const trimmed = from.externalCas.map((each) => ({
+function ignoreWhitespaceChanges(settings: SwarmSettings, original: SwarmSettings): SwarmSettings {
+  const trimmed = original.externalCas.map((each) => ({
     ...each,
     url: each.url.trim(),
     caCert: each.caCert.trim(),
   }))
-  return sameValue(settings.externalCas, trimmed) ? { ...settings, externalCas: from.externalCas } : settings
+  return sameValue(settings.externalCas, trimmed)
+    ? { ...settings, externalCas: original.externalCas }
+    : settings
 }
 
 export function changedSettings(
   settings: SwarmSettings,
-  from: SwarmSettings,
+  original: SwarmSettings,
 ): readonly (keyof SwarmSettings)[] {
-  return settingKeys.filter((key) => !sameValue(settings[key], from[key]))
+  return settingKeys.filter((key) => !sameValue(settings[key], original[key]))
 }
 const settingKeys = swarmSettings.keyof().options
 
 /** Reapplies the user's changes to the latest settings. */
 export function rebaseSettings(
   edited: SwarmSettings,
-  from: SwarmSettings,
+  original: SwarmSettings,
   latest: SwarmSettings,
 ): SwarmSettings {
-  const changes = changedSettings(edited, from).map((key) => [key, edited[key]])
+  const changes = changedSettings(edited, original).map((key) => [key, edited[key]])
   return liveSwarmSettings.parse({ ...latest, ...Object.fromEntries(changes) })
 }
 

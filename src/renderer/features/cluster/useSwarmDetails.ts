@@ -28,12 +28,12 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
   })
   useRefetchOnOperation(connectionId)
   // Remember the last error. TanStack Query clears it during a refetch, which takes 20 s if there is no leader.
-  const [failed, setFailed] = useState<unknown>(null)
-  if (result.error !== null && result.error !== failed) setFailed(result.error)
-  if (result.isSuccess && failed !== null) setFailed(null)
+  const [lastError, setLastError] = useState<unknown>(null)
+  if (result.error !== null && result.error !== lastError) setLastError(result.error)
+  if (result.isSuccess && lastError !== null) setLastError(null)
   return {
     details: result.data ?? null,
-    error: failed === null ? null : errorData(failed),
+    error: lastError === null ? null : errorData(lastError),
     retry: () => void result.refetch(),
   }
 }

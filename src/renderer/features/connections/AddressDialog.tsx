@@ -91,8 +91,8 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
     event.preventDefault()
     submit('save', async (draft) => {
       if (isNew) {
-        const known = duplicate === null ? await findSavedSwarm(draft) : null
-        if (known !== null) return setDuplicate(known)
+        const savedConnection = duplicate === null ? await findSavedSwarm(draft) : null
+        if (savedConnection !== null) return setDuplicate(savedConnection)
         const added = await client.connections.add(draft)
         onClose()
         await navigate(address.overview(added.id))

@@ -20,17 +20,17 @@ import { VerifyHostKeyDialog } from './VerifyHostKeyDialog.tsx'
 import { ConnectionDialogsContext, type ConnectionDialogActions } from './connectionDialogsContext.ts'
 import { hopOf, hostKeyOf } from './sshErrorDetails.ts'
 import { KeyFileField } from './KeyFileField.tsx'
-import { missingSecretCodes } from './ConnectionFix.tsx'
+import { missingSecretCodes } from './ConnectionFixButtons.tsx'
 import { AuthPromptFields } from './AuthPromptFields.tsx'
 import { useSecretStorageNote } from './secretStorageNote.ts'
 import { notifyError } from './notifyError.ts'
 
-type LinkDialogKind = 'meet' | 'key' | 'secret'
+type ConnectionPromptKind = 'meet' | 'key' | 'secret'
 type OpenDialog =
   | { readonly kind: 'add'; readonly place: DiscoveredEndpoint | null }
   | { readonly kind: 'edit'; readonly connection: Connection; readonly place: DiscoveredEndpoint | null }
   | { readonly kind: 'remove'; readonly connection: Connection }
-  | { readonly kind: LinkDialogKind; readonly connectionId: string }
+  | { readonly kind: ConnectionPromptKind; readonly connectionId: string }
 
 export function ConnectionDialogs({ children }: { readonly children: ReactNode }) {
   const [open, setOpen] = useState<OpenDialog | null>(null)
@@ -38,14 +38,14 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   const blocked = useGlobalRoleBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
     // "Add Cluster" in the native menu can fire while a dialog is open. Ignore it then, to keep the user's input.
-    const unlessBlocked = (next: OpenDialog) =>
+    const openIfAllowed = (next: OpenDialog) =>
       blocked === null
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
         : notifyError(new AppError('access.denied', `${blocked}.`))
     return {
-      add: (place) => unlessBlocked({ kind: 'add', place: place ?? null }),
-      edit: (connection, place) => unlessBlocked({ kind: 'edit', connection, place: place ?? null }),
-      remove: (connection) => unlessBlocked({ kind: 'remove', connection }),
+      add: (place) => openIfAllowed({ kind: 'add', place: place ?? null }),
+      edit: (connection, place) => openIfAllowed({ kind: 'edit', connection, place: place ?? null }),
+      remove: (connection) => openIfAllowed({ kind: 'remove', connection }),
       verifyHostKey: (connectionId) => setOpen({ kind: 'meet', connectionId }),
       promptForKey: (connectionId) => setOpen({ kind: 'key', connectionId }),
       promptForSecret: (connectionId) => setOpen({ kind: 'secret', connectionId }),
@@ -62,7 +62,7 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
       )}
       {open?.kind === 'remove' && <RemoveDialog connection={open.connection} onClose={close} />}
       {(open?.kind === 'meet' || open?.kind === 'key' || open?.kind === 'secret') && (
-        <LinkDialog kind={open.kind} connectionId={open.connectionId} onClose={close} />
+        <ConnectionPromptDialog kind={open.kind} connectionId={open.connectionId} onClose={close} />
       )}
       {open === null && (
         <SecretPromptQueue
@@ -74,8 +74,8 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   )
 }
 
-interface LinkDialogProps {
-  readonly kind: LinkDialogKind
+interface ConnectionPromptDialogProps {
+  readonly kind: ConnectionPromptKind
   readonly connectionId: string
   readonly onClose: () => void
 }
@@ -96,11 +96,11 @@ function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   )
   if (next === undefined) return <AuthPromptDialog />
   const { id } = next.connection
-  return <LinkDialog key={id} kind="secret" connectionId={id} onClose={() => onDone(id)} />
+  return <ConnectionPromptDialog key={id} kind="secret" connectionId={id} onClose={() => onDone(id)} />
 }
 
 /** Prompts for the input that a failed connection needs, and closes once it is no longer needed. */
-function LinkDialog({ kind, connectionId, onClose }: LinkDialogProps) {
+function ConnectionPromptDialog({ kind, connectionId, onClose }: ConnectionPromptDialogProps) {
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)
   const link = saved?.glance.link

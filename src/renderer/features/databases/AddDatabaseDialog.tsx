@@ -22,11 +22,11 @@ import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { useObjects } from '../secrets/useObjects.ts'
+import { useSecretsAndConfigs } from '../secrets/useSecretsAndConfigs.ts'
 import { useFreeDisk } from '../stacks/templates/useFreeDisk.ts'
 import { AccessFields, DatabaseForm, type Access } from './DatabaseForm.tsx'
 import classes from './Databases.module.css'
-import { useVariables } from './useVariables.ts'
+import { useEnvironmentVariables } from './useEnvironmentVariables.ts'
 
 export const openAddDatabase = (store: ClusterStore, app: string, engine: DatabaseEngine): void =>
   openDialog(
@@ -55,47 +55,53 @@ interface Form extends Pick<Access, 'passwordAs'> {
 
 /** Returns the first unused name: `preferred`, `fallback`, or `fallback` with a numeric suffix. */
 function findFreeName(
-  preferred: string,
+  preferredName: string,
   fallback: string,
   separator: string,
   isTaken: (name: string) => boolean,
 ): string {
-  let name = isTaken(preferred) ? fallback : preferred
+  let name = isTaken(preferredName) ? fallback : preferredName
   for (let number = 2; isTaken(name); number += 1) name = `${fallback}${separator}${number}`
   return name
 }
 
 function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const { connection, nodes, services } = useCluster()
-  const preferred = defaultDatabaseName(app, engine)
+  const preferredName = defaultDatabaseName(app, engine)
   const form = useFormState<Form>({
     initial: {
-      name: findFreeName(preferred, preferred, '-', (each) => services.some(({ name }) => name === each)),
+      name: findFreeName(preferredName, preferredName, '-', (each) =>
+        services.some(({ name }) => name === each),
+      ),
       passwordAs: 'variable',
     },
   })
   const { values } = form
-  const env = useVariables(services.find(({ name }) => name === app)?.id ?? app) ?? []
+  const env = useEnvironmentVariables(services.find(({ name }) => name === app)?.id ?? app) ?? []
   const isTaken = (prefix: string): boolean =>
     variableNames({ engine, prefix, passwordAs: values.passwordAs }).some((name) =>
       env.some((line) => line.startsWith(`${name}=`)),
     )
   const prefix = values.prefix ?? findFreeName(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
-  const free = useFreeDisk()
-  const candidates = sortNodesByFreeSpace(nodes, free)
+  const freeBytesByNode = useFreeDisk()
+  const candidates = sortNodesByFreeSpace(nodes, freeBytesByNode)
   // Freeze the default once all nodes have metrics, so that it does not change while the user edits the form.
   const [defaultNodeId, setDefaultNodeId] = useState<string | undefined>()
-  if (defaultNodeId === undefined && candidates.length > 0 && candidates.every(({ id }) => free.has(id)))
+  if (
+    defaultNodeId === undefined &&
+    candidates.length > 0 &&
+    candidates.every(({ id }) => freeBytesByNode.has(id))
+  )
     setDefaultNodeId(candidates[0]?.id)
-  const secret = useObjects(connection.id).objects?.find(
+  const secret = useSecretsAndConfigs(connection.id).objects?.find(
     ({ name }) => name === passwordSecretName(values.name),
   )
-  const retained = readRetainedDatabase(secret?.labels ?? {})?.data
+  const retainedData = readRetainedDatabase(secret?.labels ?? {})?.data
   const image =
-    values.image ?? (retained === undefined ? defaultImage(engine) : withoutDigest(retained.image))
+    values.image ?? (retainedData === undefined ? defaultImage(engine) : withoutDigest(retainedData.image))
   const node =
     values.node ??
-    candidates.find(({ hostname }) => hostname === retained?.node)?.id ??
+    candidates.find(({ hostname }) => hostname === retainedData?.node)?.id ??
     defaultNodeId ??
     candidates[0]?.id
   return (
@@ -118,7 +124,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
             <Select
               label="Node"
               data={candidates.map(({ id, hostname }) => {
-                const bytes = free.get(id)
+                const bytes = freeBytesByNode.get(id)
                 return {
                   value: id,
                   label: bytes === undefined ? hostname : `${hostname}, ${formatBytes(bytes)} free`,

@@ -9,7 +9,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
@@ -47,7 +47,7 @@ export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBack
   const client = useClient()
   const connectionId = useConnectionId()
   const { reading, error } = useBackups(connectionId)
-  const { value } = useLatest(
+  const { value } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
   return (service) => {

@@ -27,12 +27,12 @@ import { useBackUp } from '../backups/useBackUp.tsx'
 import { useStacksBlock } from '../people/useStackScope.ts'
 import { toImageAction } from '../services/serviceHelpers.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
-import { openAttach } from './AttachDialog.tsx'
+import { openAttach } from './AttachDatabaseDialog.tsx'
 import { BackupSuggestion, LastBackup, useDatabaseBackups, type DatabaseBackups } from './DatabaseBackups.tsx'
 import classes from './Databases.module.css'
 import { openUpgrade } from './UpgradeDialog.tsx'
 import { openRemoveDatabase } from './RemoveDatabaseDialog.tsx'
-import { useVariables } from './useVariables.ts'
+import { useEnvironmentVariables } from './useEnvironmentVariables.ts'
 
 interface ListProps {
   readonly databases: readonly AppDatabase[]
@@ -176,7 +176,7 @@ function Database({ database, backups }: DatabaseProps) {
 function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
   const connectionId = useConnectionId()
   const blocked = useBlocked('cluster')
-  const env = useVariables(app.id)
+  const env = useEnvironmentVariables(app.id)
   const { name } = database.service
   const key = `${database.prefix}_URL`
   const url = env?.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1)

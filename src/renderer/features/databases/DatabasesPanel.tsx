@@ -14,7 +14,7 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openAddDatabase } from './AddDatabaseDialog.tsx'
-import { openAttach } from './AttachDialog.tsx'
+import { openAttach } from './AttachDatabaseDialog.tsx'
 import { DatabaseList } from './DatabaseList.tsx'
 import classes from './Databases.module.css'
 

@@ -37,7 +37,7 @@ export function DesktopEvents() {
       case 'download':
         return notifyDownload(event, client)
       case 'notificationRefused':
-        return notifyRefusal(event)
+        return showFallbackNotification(event)
     }
   })
 
@@ -121,7 +121,7 @@ function notifyDownload({ id, fileName, outcome }: EventOf<'download'>, client: 
   })
 }
 
-function notifyRefusal({ title, body, reason, hint }: EventOf<'notificationRefused'>): void {
+function showFallbackNotification({ title, body, reason, hint }: EventOf<'notificationRefused'>): void {
   notifications.show({
     color: 'yellow',
     title: 'The system did not show a notification',

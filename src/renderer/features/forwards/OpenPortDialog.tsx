@@ -11,7 +11,7 @@ import { useActiveHost } from '../../api/activeHost.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { atFields } from '../../ui/form/validation.ts'
+import { mapErrorToFields } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { useSwitchHost } from '../alwaysOn/useSwitchHost.ts'
 import { localAddress } from './localAddress.ts'
@@ -28,21 +28,21 @@ interface OpenPortOptions {
 
 export function openPortDialog(options: OpenPortOptions): void {
   openDialog(`Open a port of ${options.service.name}`, ({ close }) => (
-    <OnThisComputer {...options} onClose={close} />
+    <LocalOnlyPortForm {...options} onClose={close} />
   ))
 }
 
 /** On the always-on host, asks the user to switch to this computer: a local browser cannot reach that host's 127.0.0.1. */
-function OnThisComputer(props: OpenPortOptions & { readonly onClose: () => void }) {
+function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()
-  const show = useSwitchHost()
-  if (host === null) return <OpenPort {...props} />
+  const switchHost = useSwitchHost()
+  if (host === null) return <OpenPortForm {...props} />
   return (
     <ConfirmForm
       intro={`This window shows ${host.name}, so the port would open there. Open it from Swarmdeck on this computer.`}
       confirm="Switch to this computer"
       onClose={props.onClose}
-      onConfirm={() => show(null)}
+      onConfirm={() => switchHost(null)}
     />
   )
 }
@@ -51,7 +51,7 @@ const invalidPortMessage = 'Enter a number from 1 to 65535.'
 const isPortNumber = (text: string): boolean =>
   /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535
 
-function OpenPort({
+function OpenPortForm({
   connectionId,
   service,
   tasks,
@@ -61,30 +61,30 @@ function OpenPort({
   const client = useClient()
   const form = useFormState({
     initial: { task: tasks[0]?.id ?? '', port: target === undefined ? null : String(target), localPort: '' },
-    toFieldErrors: atFields('localPort'),
+    toFieldErrors: mapErrorToFields('localPort'),
   })
   const { task, localPort } = form.values
-  const [opened, setOpened] = useState<PortForward | null>(null)
-  const exposed = useQuery({
+  const [activeForward, setActiveForward] = useState<PortForward | null>(null)
+  const exposedPorts = useQuery({
     queryKey: ['forwards.ports', connectionId, task],
     queryFn: ({ signal }) => client.forwards.ports({ connectionId, task }, { signal }),
     retry: false,
   })
-  const published = service.ports.filter(({ protocol }) => protocol === 'tcp').map((each) => each.target)
-  const ports = [...new Set([...published, ...(exposed.data ?? [])])].map(String)
+  const publishedPorts = service.ports.filter(({ protocol }) => protocol === 'tcp').map((each) => each.target)
+  const ports = [...new Set([...publishedPorts, ...(exposedPorts.data ?? [])])].map(String)
   const port = form.values.port ?? ports[0] ?? ''
-  const isLocalPort = localPort === '' || isPortNumber(localPort)
+  const isLocalPortValid = localPort === '' || isPortNumber(localPort)
   const open = async () => {
     const chosen = localPort === '' ? {} : { localPort: Number(localPort) }
-    setOpened(await client.forwards.open({ connectionId, task, port: Number(port), ...chosen }))
+    setActiveForward(await client.forwards.open({ connectionId, task, port: Number(port), ...chosen }))
   }
-  if (opened !== null) return <ForwardResult forward={opened} onClose={onClose} />
+  if (activeForward !== null) return <ForwardResult forward={activeForward} onClose={onClose} />
   return (
     <ConfirmForm
       intro="Forwards a container port to 127.0.0.1 on the computer that runs Swarmdeck, through the connection to the task’s node."
       confirm="Open port"
       hasField
-      waiting={!isPortNumber(port) || !isLocalPort || task === ''}
+      waiting={!isPortNumber(port) || !isLocalPortValid || task === ''}
       busy={form.isPending}
       error={form.failure}
       onClose={onClose}
@@ -116,7 +116,7 @@ function OpenPort({
           form.set({ localPort: event.currentTarget.value.trim() })
           form.setFailure(null)
         }}
-        error={isLocalPort ? form.errors['localPort'] : invalidPortMessage}
+        error={isLocalPortValid ? form.errors['localPort'] : invalidPortMessage}
       />
     </ConfirmForm>
   )

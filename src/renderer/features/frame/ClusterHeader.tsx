@@ -11,7 +11,11 @@ import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 
 export function ClusterHeader() {
-  const { connection, version, detour } = useClusterSelect(
+  const {
+    connection,
+    version,
+    detour: fallbackTransport,
+  } = useClusterSelect(
     ({ connection, link, info }) => ({
       connection,
       version: link.state === 'connected' ? link.engineVersion : (info?.engineVersion ?? null),
@@ -19,7 +23,7 @@ export function ClusterHeader() {
     }),
     shallowEqual,
   )
-  const endpointText = `${connection.address}${version === null ? '' : ` · Engine ${version}`}${detour === null ? '' : ` · ${detour}`}`
+  const endpointText = `${connection.address}${version === null ? '' : ` · Engine ${version}`}${fallbackTransport === null ? '' : ` · ${fallbackTransport}`}`
   return (
     <header className={classes.header}>
       <ClusterSwitcher />

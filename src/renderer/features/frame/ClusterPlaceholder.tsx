@@ -11,7 +11,7 @@ import { needsUserInput } from '../../../shared/model/connectionStatus.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { HostKeyChanged } from '../connections/HostKeyChanged.tsx'
 import { hostKeyOf } from '../connections/sshErrorDetails.ts'
-import { ConnectionFix } from '../connections/ConnectionFix.tsx'
+import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
 import { notifyError } from '../connections/notifyError.ts'
 import { OtherManagers } from '../cluster/recovery/OtherManagers.tsx'
 import classes from './Frame.module.css'
@@ -43,19 +43,26 @@ export function ClusterPlaceholder({ state }: { readonly state: ClusterSnapshot 
       break
   }
   const retry = () => void api.client.connections.connect({ id: connection.id }).catch(notifyError)
-  const changed = link.error.code === 'ssh.hostKeyChanged' ? hostKeyOf(link.error) : null
+  const changedHostKey = link.error.code === 'ssh.hostKeyChanged' ? hostKeyOf(link.error) : null
   return (
     <div className={classes.centre}>
       <div className={classes.notice}>
         <h1 className={typography.visuallyHidden}>{connection.name}</h1>
-        {changed === null ? (
+        {changedHostKey === null ? (
           <ErrorNotice
             error={link.error}
             title={titleOf(link.error.code, connection.name)}
-            action={<ConnectionFix connection={connection} error={link.error} onRetry={retry} withEdit />}
+            action={
+              <ConnectionFixButtons connection={connection} error={link.error} onRetry={retry} withEdit />
+            }
           />
         ) : (
-          <HostKeyChanged connection={connection} error={link.error} hostKey={changed} onRetry={retry} />
+          <HostKeyChanged
+            connection={connection}
+            error={link.error}
+            hostKey={changedHostKey}
+            onRetry={retry}
+          />
         )}
         {link.nextTryAt !== null && (
           <p aria-live="off" style={{ color: 'var(--sd-text3)', marginTop: 8 }}>

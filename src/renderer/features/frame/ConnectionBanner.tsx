@@ -11,7 +11,7 @@ import { formatExact } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
-import { ConnectionFix } from '../connections/ConnectionFix.tsx'
+import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
 import { notifyError } from '../connections/notifyError.ts'
 import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
 import { Banner } from './Banner.tsx'
@@ -76,7 +76,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
           detail={link.error.message}
           actions={
             <>
-              <ConnectionFix
+              <ConnectionFixButtons
                 connection={connection}
                 error={link.error}
                 onRetry={() => void api.client.connections.connect({ id: connection.id }).catch(notifyError)}

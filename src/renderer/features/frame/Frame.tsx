@@ -13,11 +13,11 @@ import { Palette } from '../palette/Palette.tsx'
 import { OpenPorts } from '../forwards/OpenPorts.tsx'
 import { TerminalDock } from '../terminals/TerminalDock.tsx'
 import { ClusterHeader } from './ClusterHeader.tsx'
-import { DeletedPasswords } from './DeletedPasswords.tsx'
+import { DeletedPasswordsBanner } from './DeletedPasswordsBanner.tsx'
 import { rememberPosition } from './HistoryButtons.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
 import { PlainHeader } from './PlainHeader.tsx'
-import { Rail } from './Rail.tsx'
+import { ClusterRail } from './ClusterRail.tsx'
 import { Sidebar } from './Sidebar.tsx'
 import { TokenRefused } from './TokenRefused.tsx'
 import { useGlobalShortcuts } from './useGlobalShortcuts.tsx'
@@ -52,7 +52,7 @@ const FrameLayout = memo(function Parts({ connectionId, isSetup }: FrameLayoutPr
             Skip to the content
           </a>
           <HostBar />
-          <Rail current={connectionId} />
+          <ClusterRail current={connectionId} />
           {isSetup ? (
             // The setup wizard has its own header and footer.
             <div className={classes.setup}>
@@ -103,7 +103,7 @@ function Content() {
     <main id="content" className={classes.content} data-page={pathname}>
       <BackendLostBanner />
       <OfflineBanner />
-      <DeletedPasswords />
+      <DeletedPasswordsBanner />
       <div ref={ref} className={classes.scroll} tabIndex={-1}>
         <Outlet />
       </div>

@@ -5,17 +5,17 @@ import { useLocation, useNavigate } from 'react-router'
 import classes from './Header.module.css'
 
 /** Stores the highest history index of this tab across reloads, to decide whether Forward is enabled. */
-const furthestKey = 'swarmdeck.furthest'
+const MAX_INDEX_KEY = 'swarmdeck.furthest'
 
 export function HistoryButtons() {
   const navigate = useNavigate()
   // Rerender on every navigation. The router stores the index in the history state.
   useLocation()
   const position = historyPosition()
-  const furthest = Number(sessionStorage.getItem(furthestKey) ?? 0)
+  const maxIndex = Number(sessionStorage.getItem(MAX_INDEX_KEY) ?? 0)
   // A manually entered URL has no index, but there may still be earlier entries.
   const canGoBack = position === null ? window.history.length > 1 : position > 0
-  const canGoForward = position !== null && position < furthest
+  const canGoForward = position !== null && position < maxIndex
   return (
     <div className={classes.history}>
       <Tooltip label="Back">
@@ -36,8 +36,8 @@ export function HistoryButtons() {
 export function rememberPosition(isPush: boolean): void {
   const position = historyPosition()
   if (position === null) return
-  const furthest = Number(sessionStorage.getItem(furthestKey) ?? 0)
-  if (isPush || position > furthest) sessionStorage.setItem(furthestKey, String(position))
+  const maxIndex = Number(sessionStorage.getItem(MAX_INDEX_KEY) ?? 0)
+  if (isPush || position > maxIndex) sessionStorage.setItem(MAX_INDEX_KEY, String(position))
 }
 
 /** The router's history index. Null if the router did not open this page. */

@@ -11,7 +11,7 @@ import {
   type SpaceKind,
   type SpacePlan,
   type PruneOptions,
-} from '../../../shared/storage/freeSpace.ts'
+} from '../../../shared/storage/prunePlan.ts'
 import type { ImageInventory } from '../../../shared/model/image.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { NodeReadStatus } from '../../../shared/model/volume.ts'
@@ -32,7 +32,7 @@ import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
 import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import classes from './FreeSpace.module.css'
-import { SpaceChoices } from './SpaceChoices.tsx'
+import { PruneOptionsFields } from './PruneOptionsFields.tsx'
 import { useImages } from './useImages.ts'
 
 export interface FreeSpaceDialogProps {
@@ -61,17 +61,17 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
         : planNodes(reading, options, Date.parse(reading.asOf)).toSorted((a, b) => b.bytes - a.bytes),
     [reading, options],
   )
-  const chosen = plans.filter(({ nodeId }) => !excluded.has(nodeId))
-  const bytes = sum(chosen.map((plan) => plan.bytes))
-  const commands = useMemo(() => spaceCommands(chosen), [chosen])
-  const hasItems = chosen.some(({ goes }) => goes.length > 0)
-  const later = useSaveAsRule(connectionId, control.close)
-  const isScheduled = !options.volumes && later.trigger.values.kind !== 'now'
-  const isAll = excluded.size === 0
-  const ruleName = `Free space on ${isAll ? 'all nodes' : formatPlural(chosen.length, 'node')}`
+  const selectedPlans = plans.filter(({ nodeId }) => !excluded.has(nodeId))
+  const bytes = sum(selectedPlans.map((plan) => plan.bytes))
+  const commands = useMemo(() => spaceCommands(selectedPlans), [selectedPlans])
+  const hasItems = selectedPlans.some(({ goes }) => goes.length > 0)
+  const scheduledRule = useSaveAsRule(connectionId, control.close)
+  const isScheduled = !options.volumes && scheduledRule.trigger.values.kind !== 'now'
+  const isAllNodes = excluded.size === 0
+  const ruleName = `Free space on ${isAllNodes ? 'all nodes' : formatPlural(selectedPlans.length, 'node')}`
   const title = isScheduled
     ? ruleName
-    : `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
+    : `Free ${formatBytes(bytes)} on ${formatPlural(selectedPlans.length, 'node')}?`
   const { setTitle } = control
   useEffect(() => {
     setTitle(title)
@@ -81,7 +81,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
 
   const action = (typedName: string): FreeSpace => ({
     kind: 'image.prune',
-    nodes: chosen.map(({ nodeId }) => nodeId),
+    nodes: selectedPlans.map(({ nodeId }) => nodeId),
     ...options,
     typedName,
   })
@@ -94,8 +94,8 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
     <ConfirmForm
       onClose={control.close}
       onConfirm={(typed) => {
-        const rule = { ...action(''), ...(isAll ? { nodes: [allNodes] } : {}) }
-        if (isScheduled) later.save(ruleName, [rule])
+        const rule = { ...action(''), ...(isAllNodes ? { nodes: [allNodes] } : {}) }
+        if (isScheduled) scheduledRule.save(ruleName, [rule])
         else run.run([action(typed.trim())])
       }}
       intro={
@@ -108,12 +108,12 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
       confirm={isScheduled ? 'Create rule' : `Free ${formatBytes(bytes)}`}
       destructive={!isScheduled}
       typedName={options.volumes ? volumesConfirmation : null}
-      busy={run.busy || later.busy}
+      busy={run.busy || scheduledRule.busy}
       blocked={blocked ?? (isReady && !hasItems && !isScheduled ? 'Nothing can be freed' : null)}
       waiting={
         !isReady ||
         (options.volumes && isReading) ||
-        (isScheduled && (later.trigger.when === null || chosen.length === 0))
+        (isScheduled && (scheduledRule.trigger.when === null || selectedPlans.length === 0))
       }
       note={
         reading === null
@@ -122,7 +122,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
             ? formatReadProgress(reading.nodes)
             : `Measured ${formatMeasuredAge(reading, now)}. Each node is checked again just before it is cleaned.`
       }
-      error={run.error ?? later.error ?? error}
+      error={run.error ?? scheduledRule.error ?? error}
     >
       {reading === null || plans.length === 0 ? (
         error === null && <LoadingRows label={formatReadProgress(reading?.nodes ?? [])} rows={6} />
@@ -141,7 +141,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
             />
             {shown !== undefined && <NodePlan plan={shown} />}
           </div>
-          {!options.volumes && <TriggerPicker trigger={later.trigger} />}
+          {!options.volumes && <TriggerPicker trigger={scheduledRule.trigger} />}
         </>
       )}
     </ConfirmForm>
@@ -199,22 +199,27 @@ function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesPr
     const goes = (some: PruneOptions): SpaceItem[] =>
       planNodes(reading, some, now).flatMap((plan) => plan.goes)
     const found = goes(all)
-    const of = (kind: SpaceKind, items = found): SpaceItem[] => items.filter((each) => each.kind === kind)
-    const certain = goes({ ...all, uncertain: false })
-    const ofTasks = goes({ ...all, stopped: false })
+    const filterByKind = (kind: SpaceKind, items = found): SpaceItem[] =>
+      items.filter((each) => each.kind === kind)
+    const withoutUncertainImages = goes({ ...all, uncertain: false })
+    const withoutStoppedContainers = goes({ ...all, stopped: false })
     return {
-      images: of('image', certain),
-      uncertain: of('image').filter(({ id }) => !of('image', certain).some((each) => each.id === id)),
-      buildCache: of('buildCache'),
-      containers: of('container', ofTasks),
-      stopped: of('container').filter(({ id }) => !of('container', ofTasks).some((each) => each.id === id)),
-      networks: of('network'),
-      volumes: of('volume'),
+      images: filterByKind('image', withoutUncertainImages),
+      uncertain: filterByKind('image').filter(
+        ({ id }) => !filterByKind('image', withoutUncertainImages).some((each) => each.id === id),
+      ),
+      buildCache: filterByKind('buildCache'),
+      containers: filterByKind('container', withoutStoppedContainers),
+      stopped: filterByKind('container').filter(
+        ({ id }) => !filterByKind('container', withoutStoppedContainers).some((each) => each.id === id),
+      ),
+      networks: filterByKind('network'),
+      volumes: filterByKind('volume'),
     }
   }, [reading, options.keepHours])
   return (
     <div className={classes.options}>
-      <SpaceChoices value={options} found={itemsByKind} isRule={isRule} onChange={onChange} />
+      <PruneOptionsFields value={options} found={itemsByKind} isRule={isRule} onChange={onChange} />
     </div>
   )
 }
@@ -272,11 +277,11 @@ function NodeList({ plans, missing, disks, excluded, onExcludedChange, shown, on
   )
 }
 
-const formatFreeAfter = (disk: Disk | undefined, frees: number): string =>
-  disk === undefined ? '' : formatBytes(Math.min(disk.total, disk.total - disk.used + frees))
+const formatFreeAfter = (disk: Disk | undefined, freedBytes: number): string =>
+  disk === undefined ? '' : formatBytes(Math.min(disk.total, disk.total - disk.used + freedBytes))
 
 /** Shows disk usage, and highlights the part that will be freed. */
-function DiskBar({ disk, frees }: { readonly disk: Disk | undefined; readonly frees: number }) {
+function DiskBar({ disk, frees: freedBytes }: { readonly disk: Disk | undefined; readonly frees: number }) {
   if (disk === undefined)
     return (
       <span className={classes.bar} data-unknown>
@@ -284,7 +289,7 @@ function DiskBar({ disk, frees }: { readonly disk: Disk | undefined; readonly fr
       </span>
     )
   const used = (disk.used / disk.total) * 100
-  const goes = Math.min(used, (frees / disk.total) * 100)
+  const goes = Math.min(used, (freedBytes / disk.total) * 100)
   return (
     <span className={classes.bar} aria-hidden="true">
       <span style={{ width: `${used - goes}%` }} />

@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { IconDownload, IconTrash } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { planNodes, defaultPruneOptions } from '../../../shared/storage/freeSpace.ts'
+import { planNodes, defaultPruneOptions } from '../../../shared/storage/prunePlan.ts'
 import type { Image, ImageInventory, NewerTag } from '../../../shared/model/image.ts'
 import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'
@@ -43,7 +43,7 @@ const MAX_TOOLTIP_USERS = 40
 
 export function ImagesPage() {
   const connectionId = useConnectionId()
-  const { reading, isReading, error, again } = useImages(connectionId)
+  const { reading, isReading, error, again: refresh } = useImages(connectionId)
   const newer = useNewerTags(connectionId, reading)
   const services = useClusterSelect((state) => state.services.map(({ name }) => name).join('\n'))
   const nodes = reading?.nodes
@@ -62,7 +62,7 @@ export function ImagesPage() {
     openDialog('Pull an image', ({ close, setTitle }) => (
       <PullDialog connectionId={connectionId} nodes={nodes ?? []} onTitle={setTitle} onClose={close} />
     ))
-  const free = () =>
+  const openFreeSpaceDialog = () =>
     openDialog(
       'Free space',
       (control) => <FreeSpaceDialog connectionId={connectionId} control={control} />,
@@ -80,7 +80,7 @@ export function ImagesPage() {
       bulk={bulk}
       error={error}
       errorTitle="The images could not be read."
-      onRetry={again}
+      onRetry={refresh}
       loading={isInitialLoad ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
         <>
@@ -94,7 +94,10 @@ export function ImagesPage() {
             </Button>
           </DisabledReason>
           <DisabledReason reason={blocked}>
-            <Button leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />} onClick={free}>
+            <Button
+              leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />}
+              onClick={openFreeSpaceDialog}
+            >
               Free space…
             </Button>
           </DisabledReason>
@@ -107,7 +110,7 @@ export function ImagesPage() {
           connectionId={connectionId}
           nodes={reading.nodes}
           subject="images"
-          onRetry={again}
+          onRetry={refresh}
         />
       )}
       {reading !== null && !isInitialLoad && <Footer reading={reading} isReading={isReading} newer={newer} />}
@@ -138,7 +141,7 @@ function Footer({ reading, isReading, newer }: FooterProps) {
   const uniqueBytes = sum(images.map(({ sizeBytes }) => sizeBytes))
   const plans = useMemo(() => planNodes(reading, defaultPruneOptions, Date.parse(reading.asOf)), [reading])
   const largest = plans.toSorted((a, b) => b.bytes - a.bytes)[0]
-  const lookedUp = [...newer.values()].map(({ lookedUpAt }) => lookedUpAt).toSorted()[0]
+  const oldestCheckAt = [...newer.values()].map(({ lookedUpAt }) => lookedUpAt).toSorted()[0]
   return (
     <div className={classes.foot}>
       <span>
@@ -157,9 +160,9 @@ function Footer({ reading, isReading, newer }: FooterProps) {
           <>
             {nodes.filter(({ state }) => state === 'read').length} of {nodes.length} nodes read{' '}
             <RelativeTime at={asOf} suffix="ago" />
-            {lookedUp !== undefined && (
+            {oldestCheckAt !== undefined && (
               <>
-                ; checked for updates <RelativeTime at={lookedUp} suffix="ago" />
+                ; checked for updates <RelativeTime at={oldestCheckAt} suffix="ago" />
               </>
             )}
           </>
@@ -177,8 +180,8 @@ const facets: ReadonlyArray<Facet<ImageRow>> = [
     label: 'Status',
     kind: 'joined',
     of: (image) => {
-      const isOld = (image.newer?.tag ?? null) !== null || isRebuilt(image, image.newer)
-      return [imageStatus(image).word, ...(isOld ? [newerFacetValue] : [])]
+      const isOutdated = (image.newer?.tag ?? null) !== null || isRebuilt(image, image.newer)
+      return [imageStatus(image).word, ...(isOutdated ? [newerFacetValue] : [])]
     },
     order: ['In use', 'Unused', newerFacetValue, 'Kept', 'Untagged'],
   },

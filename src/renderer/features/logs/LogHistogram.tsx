@@ -53,15 +53,16 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
     if (from === to) onMoment(a.from)
     else onSpan({ from: a.from, to: b.to })
   }
-  const marked = drag ?? indexes(data, span ?? (moment === null ? null : { from: moment, to: moment + 1 }))
+  const selectedBins =
+    drag ?? findBinRange(data, span ?? (moment === null ? null : { from: moment, to: moment + 1 }))
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key === 'Escape') return onSpan(null)
     const step = event.key === 'ArrowLeft' ? -1 : event.key === 'ArrowRight' ? 1 : 0
     if (step === 0) return
     event.preventDefault()
-    const at = marked?.to ?? BIN_COUNT
+    const at = selectedBins?.to ?? BIN_COUNT
     const next = Math.min(BIN_COUNT - 1, Math.max(0, at + step))
-    choose(event.shiftKey ? (marked?.from ?? next) : next, next)
+    choose(event.shiftKey ? (selectedBins?.from ?? next) : next, next)
   }
 
   return (
@@ -76,7 +77,7 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
         aria-label="Log lines over time. Use the arrow keys to jump to a time, hold Shift to select a range, or press Escape to show all"
         aria-valuemin={0}
         aria-valuemax={BIN_COUNT - 1}
-        aria-valuenow={marked?.to ?? BIN_COUNT - 1}
+        aria-valuenow={selectedBins?.to ?? BIN_COUNT - 1}
         aria-valuetext={spanText(span, moment)}
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
@@ -96,11 +97,11 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
         {data.map((bin, index) => (
           <Bar key={index} bin={bin} x={index * 10} scale={HEIGHT_PX / maxTotal} />
         ))}
-        {marked !== null && (
+        {selectedBins !== null && (
           <rect
             className={classes.span}
-            x={Math.min(marked.from, marked.to) * 10}
-            width={(Math.abs(marked.to - marked.from) + 1) * 10}
+            x={Math.min(selectedBins.from, selectedBins.to) * 10}
+            width={(Math.abs(selectedBins.to - selectedBins.from) + 1) * 10}
             y={0}
             height={HEIGHT_PX}
           />
@@ -141,7 +142,7 @@ function Bar({ bin, x, scale }: { readonly bin: HistogramBin; readonly x: number
   })
 }
 
-function indexes(data: readonly HistogramBin[], span: Span | null): { from: number; to: number } | null {
+function findBinRange(data: readonly HistogramBin[], span: Span | null): { from: number; to: number } | null {
   if (span === null) return null
   const from = data.findIndex((bin) => bin.to > span.from)
   const to = data.findLastIndex((bin) => bin.from < span.to)

@@ -15,7 +15,7 @@ import { formatCount } from '../../ui/format.ts'
 import { getClipboardText, indexOf, rowAt } from './copyLines.ts'
 import { ColumnHeaders, FieldCells, LineDetails, summaryOf, type LineDetailsProps } from './FieldLine.tsx'
 import { fieldsOf, type LogColumn } from './lineFields.ts'
-import { dayStarts, formatFullDate, formatLineTime } from './logTime.ts'
+import { findDayStarts, formatFullDate, formatLineTime } from './logTime.ts'
 import { splitHits, getExportText, type LinePart, type LogRow } from './logView.ts'
 import type { Hits } from './searchHits.ts'
 import classes from './LogLines.module.css'
@@ -61,21 +61,24 @@ export function LogLines(props: LogLinesProps) {
   const viewport = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLDivElement>(null)
   /** The top visible row, which stays in place when the filter changes. */
-  const top = useRef({ key: 0, ms: 0, into: 0 })
+  const topRow = useRef({ key: 0, ms: 0, into: 0 })
   /** Only user scrolling may resume following. Programmatic scrolling must not. */
   const isUserScrolling = useRef(false)
   /** The keys of the first and last selected rows. They must stay mounted, or the selection is lost. */
   const selectionKeys = useRef<readonly number[]>([])
   /** The rows at the time of the last automatic scroll. */
-  const followed = useRef(rows)
+  const lastScrolledRows = useRef(rows)
   const [expanded, setExpanded] = useState<ReadonlySet<number>>(new Set())
   /** The keys of lines whose details are expanded. */
-  const [detailed, setDetailed] = useState<ReadonlySet<number>>(new Set())
-  const days = useMemo(() => dayStarts(rows.length, (index) => rows[index]?.line.ms ?? 0, Date.now()), [rows])
+  const [openDetailKeys, setOpenDetailKeys] = useState<ReadonlySet<number>>(new Set())
+  const days = useMemo(
+    () => findDayStarts(rows.length, (index) => rows[index]?.line.ms ?? 0, Date.now()),
+    [rows],
+  )
   const withDate = days.size > 1
 
   // oxlint-disable-next-line react/incompatible-library -- the virtualizer is not passed to memoized components
-  const virtual = useVirtualizer({
+  const virtualizer = useVirtualizer({
     count: rows.length,
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
@@ -88,11 +91,12 @@ export function LogLines(props: LogLinesProps) {
     rangeExtractor: useCallback(
       (range: Rows) => {
         // The list is about to scroll to the new end, so render that range right away.
-        const ahead = following && followed.current !== rows ? range.count - 1 - range.endIndex : 0
+        const rowsToEnd =
+          following && lastScrolledRows.current !== rows ? range.count - 1 - range.endIndex : 0
         const shown = defaultRangeExtractor({
           ...range,
-          startIndex: range.startIndex + ahead,
-          endIndex: range.endIndex + ahead,
+          startIndex: range.startIndex + rowsToEnd,
+          endIndex: range.endIndex + rowsToEnd,
         })
         if (selectionKeys.current.length === 0) return shown
         const pinned = selectionKeys.current.map((key) => rows.findIndex((row) => row.line.key === key))
@@ -104,33 +108,33 @@ export function LogLines(props: LogLinesProps) {
 
   const rememberTopRow = useCallback(() => {
     const scrollTop = viewport.current?.scrollTop ?? 0
-    const item = virtual.getVirtualItemForOffset(scrollTop)
+    const item = virtualizer.getVirtualItemForOffset(scrollTop)
     const line = item === undefined ? undefined : rows[item.index]?.line
     if (item !== undefined && line !== undefined)
-      top.current = { key: line.key, ms: line.ms, into: scrollTop - item.start }
-  }, [virtual, rows])
+      topRow.current = { key: line.key, ms: line.ms, into: scrollTop - item.start }
+  }, [virtualizer, rows])
 
-  useEffect(() => virtual.measure(), [wrap, hasColumns, virtual])
+  useEffect(() => virtualizer.measure(), [wrap, hasColumns, virtualizer])
   useLayoutEffect(() => {
     if (following || rows.length === 0) return
-    const { key, ms, into } = top.current
-    const same = rows.findIndex((row) => row.line.key === key)
-    const index = same >= 0 ? same : rows.findIndex((row) => row.line.ms >= ms)
-    const [start] = virtual.getOffsetForIndex(index < 0 ? rows.length - 1 : index, 'start') ?? []
-    if (start !== undefined) virtual.scrollToOffset(start + (same >= 0 ? into : 0))
+    const { key, ms, into } = topRow.current
+    const previousTopIndex = rows.findIndex((row) => row.line.key === key)
+    const index = previousTopIndex >= 0 ? previousTopIndex : rows.findIndex((row) => row.line.ms >= ms)
+    const [start] = virtualizer.getOffsetForIndex(index < 0 ? rows.length - 1 : index, 'start') ?? []
+    if (start !== undefined) virtualizer.scrollToOffset(start + (previousTopIndex >= 0 ? into : 0))
     // Runs only when the rows change, so that it does not interfere with user scrolling.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [rows])
   // Also scroll when the viewport shrinks, for example when the terminal dock opens.
-  const boxHeight = virtual.scrollRect?.height
+  const boxHeight = virtualizer.scrollRect?.height
   useLayoutEffect(() => {
-    followed.current = rows
+    lastScrolledRows.current = rows
     if (!following || rows.length === 0) return
     isUserScrolling.current = false
-    virtual.scrollToIndex(rows.length - 1, { align: 'end' })
+    virtualizer.scrollToIndex(rows.length - 1, { align: 'end' })
     // The rows can change without a scroll event if their count stays the same.
     rememberTopRow()
-  }, [following, rows, boxHeight, virtual, rememberTopRow])
+  }, [following, rows, boxHeight, virtualizer, rememberTopRow])
   useEffect(() => {
     if (scrollTarget === null || rows.length === 0) return
     const index =
@@ -138,7 +142,7 @@ export function LogLines(props: LogLinesProps) {
         ? rows.findIndex((row) => row.line.key === scrollTarget.key)
         : rows.findIndex((row) => row.line.ms >= scrollTarget.ms)
     isUserScrolling.current = false
-    virtual.scrollToIndex(index < 0 ? rows.length - 1 : index, {
+    virtualizer.scrollToIndex(index < 0 ? rows.length - 1 : index, {
       align: 'key' in scrollTarget ? 'center' : 'start',
     })
     // Runs once per scroll target.
@@ -149,15 +153,15 @@ export function LogLines(props: LogLinesProps) {
     const onSelect = () => {
       const selection = document.getSelection()
       const ends = [selection?.anchorNode ?? null, selection?.focusNode ?? null]
-      const isHere =
+      const isSelectionInLog =
         selection !== null && !selection.isCollapsed && ends.some((node) => content.current?.contains(node))
-      selectionKeys.current = isHere
+      selectionKeys.current = isSelectionInLog
         ? ends.flatMap((node) => {
             const row = rowAt(node)
             return row === null ? [] : (rows[indexOf(row)]?.line.key ?? [])
           })
         : []
-      if (isHere) onAtEnd(false)
+      if (isSelectionInLog) onAtEnd(false)
     }
     document.addEventListener('selectionchange', onSelect)
     return () => document.removeEventListener('selectionchange', onSelect)
@@ -219,17 +223,17 @@ export function LogLines(props: LogLinesProps) {
         if (isUserScrolling.current && !following && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
     >
-      <div ref={content} className={classes.all} style={{ height: virtual.getTotalSize() }}>
-        {virtual.getVirtualItems().map((item, at, items) => {
+      <div ref={content} className={classes.all} style={{ height: virtualizer.getTotalSize() }}>
+        {virtualizer.getVirtualItems().map((item, position, items) => {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
           // Set an inline style only if there is a gap. Chromium shares computed styles between rows without one.
-          const gap = item.start - (items[at - 1]?.end ?? 0)
+          const gap = item.start - (items[position - 1]?.end ?? 0)
           return (
             <div
               key={line.key}
-              ref={isMeasured ? virtual.measureElement : null}
+              ref={isMeasured ? virtualizer.measureElement : null}
               data-index={item.index}
               className={classes.item}
               style={gap > 0 ? { marginTop: gap } : undefined}
@@ -243,8 +247,8 @@ export function LogLines(props: LogLinesProps) {
                   onOpenTrace={props.onOpenTrace}
                   row={row}
                   columns={columns}
-                  isDetailed={detailed.has(line.key)}
-                  onDetails={() => setDetailed((previous) => toggled(previous, line.key))}
+                  isDetailed={openDetailKeys.has(line.key)}
+                  onDetails={() => setOpenDetailKeys((previous) => toggleKey(previous, line.key))}
                   isCurrent={line.key === current}
                   withDate={withDate}
                   hits={hits.get(line.key) ?? NO_HITS}
@@ -252,7 +256,7 @@ export function LogLines(props: LogLinesProps) {
                   onExpand={() => setExpanded((previous) => new Set([...previous, line.key]))}
                 />
               </div>
-              {hasColumns && detailed.has(line.key) && (
+              {hasColumns && openDetailKeys.has(line.key) && (
                 <LineDetails line={line} onFind={props.onFind} onAround={props.onAround} />
               )}
             </div>
@@ -270,7 +274,7 @@ export function LogLines(props: LogLinesProps) {
   )
 }
 
-const toggled = (keys: ReadonlySet<number>, key: number): ReadonlySet<number> => {
+const toggleKey = (keys: ReadonlySet<number>, key: number): ReadonlySet<number> => {
   const next = new Set(keys)
   if (!next.delete(key)) next.add(key)
   return next

@@ -60,7 +60,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   const [hit, setHit] = useState<number | null>(null)
   const [levels, setLevels] = useState<ReadonlySet<LogLevel>>(EMPTY_SET)
   const [hidden, setHidden] = useState<ReadonlySet<string>>(EMPTY_SET)
-  const [opened, setOpened] = useState<ReadonlySet<number>>(EMPTY_SET)
+  const [expandedTraces, setExpandedTraces] = useState<ReadonlySet<number>>(EMPTY_SET)
   const [span, setSpan] = useState<Span | null>(null)
   const [moment, setMoment] = useState<number | null>(null)
   const [scrollTarget, setScrollTarget] = useState<ScrollTarget | null>(null)
@@ -84,13 +84,21 @@ export function LogsPane({ target }: LogsPaneProps) {
 
   const stream = useLogStream(connection.id, target, range)
   const { lines, waiting, isFlood } = useBufferedLines(stream.buffer, !following)
-  const found = useLineSearch(stream.buffer, lines, search)
+  const searchResult = useLineSearch(stream.buffer, lines, search)
   const isSearch = search.text !== ''
   const isHistorySearch = range.search !== undefined
   const onlyHits = isSearch && (wantsOnlyHits || isHistorySearch)
   const filter = useMemo<LogFilter>(
-    () => ({ hits: found.hits, onlyHits, levels, hidden, foldTraces: display.fold, opened, span }),
-    [found.hits, onlyHits, levels, hidden, display.fold, opened, span],
+    () => ({
+      hits: searchResult.hits,
+      onlyHits,
+      levels,
+      hidden,
+      foldTraces: display.fold,
+      opened: expandedTraces,
+      span,
+    }),
+    [searchResult.hits, onlyHits, levels, hidden, display.fold, expandedTraces, span],
   )
   const [incremental] = useState(() => new IncrementalView())
   const view = useMemo(() => incremental.update(lines, filter), [incremental, lines, filter])
@@ -98,7 +106,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   const isTail = isAtEnd && isFlood
   const rows = useMemo(() => (isTail ? view.rows.slice(-MAX_TAIL_ROWS) : view.rows), [isTail, view])
   const hits = useMemo(() => view.hits.map((index) => view.rows[index]?.line.key), [view])
-  const hitAt = hit === null ? -1 : hits.indexOf(hit)
+  const hitIndex = hit === null ? -1 : hits.indexOf(hit)
   const targetServices = useMemo(
     () => services.filter(belongsToTarget(target, tasksByNode)),
     [services, tasksByNode, target],
@@ -143,7 +151,7 @@ export function LogsPane({ target }: LogsPaneProps) {
           : targetServices.map((service) => service.name).join('+')
 
   const step = (by: 1 | -1) => {
-    const next = hits.at(hitAt === -1 ? (by === 1 ? 0 : -1) : (hitAt + by) % hits.length)
+    const next = hits.at(hitIndex === -1 ? (by === 1 ? 0 : -1) : (hitIndex + by) % hits.length)
     if (next === undefined) return
     setFollowing(false)
     setHit(next)
@@ -196,12 +204,12 @@ export function LogsPane({ target }: LogsPaneProps) {
           if (isHistorySearch) debouncedSearchHistory(next, range.since)
         }}
         onSearchHistory={(since) => searchHistory(search, since)}
-        isSearching={found.state === 'searching'}
-        isInvalid={found.patternError !== null}
+        isSearching={searchResult.state === 'searching'}
+        isInvalid={searchResult.patternError !== null}
         onlyHits={wantsOnlyHits}
         onOnlyHits={setOnlyHits}
         hits={hits.length}
-        hit={hitAt === -1 ? null : hitAt}
+        hit={hitIndex === -1 ? null : hitIndex}
         onStep={step}
         byLevel={stream.buffer.byLevel}
         levels={levels}
@@ -219,8 +227,10 @@ export function LogsPane({ target }: LogsPaneProps) {
         onFocusLines={() => pane.current?.querySelector<HTMLElement>('[data-log-lines]')?.focus()}
         onDownload={() => download(targetName ?? 'log', formatLogDownload(lines, filter, taskName))}
       />
-      {found.patternError !== null && <PatternErrorNotice pattern={search.text} error={found.patternError} />}
-      {found.state === 'stopped' && (
+      {searchResult.patternError !== null && (
+        <PatternErrorNotice pattern={search.text} error={searchResult.patternError} />
+      )}
+      {searchResult.state === 'stopped' && (
         <div className={classes.strip} role="alert">
           Search stopped: this pattern took too long on some lines. Simplify it.
         </div>
@@ -326,7 +336,9 @@ export function LogsPane({ target }: LogsPaneProps) {
               colorOf={(line) =>
                 colors.get(isMultiService ? line.serviceId : line.taskId) ?? 'var(--sd-line-strong)'
               }
-              onOpenTrace={(row) => setOpened((now) => new Set([...now, traceHead(view.rows, row)]))}
+              onOpenTrace={(row) =>
+                setExpandedTraces((now) => new Set([...now, findTraceStartKey(view.rows, row)]))
+              }
               onAtEnd={(atEnd) => {
                 if (!atEnd) setFollowing(false)
                 // Do not resume following at the end of a selected time range.
@@ -355,14 +367,14 @@ interface PatternErrorNoticeProps {
 }
 
 /** Shows a regular expression error. The matches of the last valid pattern stay visible. */
-function PatternErrorNotice({ pattern, error: { reason, at } }: PatternErrorNoticeProps) {
+function PatternErrorNotice({ pattern, error: { reason, at: position } }: PatternErrorNoticeProps) {
   return (
     <div className={classes.strip} role="status">
       {reason}
       <code className={classes.pattern}>
-        {pattern.slice(0, at)}
-        <mark>{pattern.slice(at, at + 1)}</mark>
-        {pattern.slice(at + 1)}
+        {pattern.slice(0, position)}
+        <mark>{pattern.slice(position, position + 1)}</mark>
+        {pattern.slice(position + 1)}
       </code>
     </div>
   )
@@ -490,14 +502,14 @@ function filterText(
 }
 
 /** The key of the first line of this row's stack trace. */
-function traceHead(
+function findTraceStartKey(
   rows: readonly {
     readonly line: { readonly key: number; readonly taskId: string; readonly frame: boolean }
   }[],
   row: { readonly line: { readonly key: number; readonly taskId: string } },
 ): number {
-  const at = rows.findIndex((each) => each.line.key === row.line.key)
-  for (let index = at; index >= 0; index--) {
+  const position = rows.findIndex((each) => each.line.key === row.line.key)
+  for (let index = position; index >= 0; index--) {
     const line = rows[index]?.line
     if (line !== undefined && line.taskId === row.line.taskId && !line.frame) return line.key
   }

@@ -1,7 +1,7 @@
 // Computes the histogram above a log: line counts by time and level.
 import { binarySearch } from './binarySearch.ts'
 import type { DisplayLine } from './logBuffer.ts'
-import { droppedSince } from './logView.ts'
+import { countDroppedLines } from './logView.ts'
 
 type Kind = 'error' | 'warn' | 'hit'
 const kinds: readonly Kind[] = ['error', 'warn', 'hit']
@@ -46,7 +46,7 @@ export class IncrementalHistogram {
   }
 
   #count(lines: readonly DisplayLine[], isHit: IsHit): void {
-    const dropped = isHit === this.#isHit ? droppedSince(this.#lines, lines) : null
+    const dropped = isHit === this.#isHit ? countDroppedLines(this.#lines, lines) : null
     if (dropped === null) this.#prefixSums = { error: [0], warn: [0], hit: [0] }
     else if (dropped > 0) for (const kind of kinds) this.#prefixSums[kind].splice(0, dropped)
     const { error, warn, hit } = this.#prefixSums

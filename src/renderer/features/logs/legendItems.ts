@@ -1,5 +1,5 @@
 // Builds the legend entries: tasks for a single service's log, or services for a combined log.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { formatPlural, shortId } from '../../ui/format.ts'

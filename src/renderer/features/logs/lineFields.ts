@@ -26,7 +26,7 @@ const causeNames = ['error', 'err', 'exception', 'cause', 'reason'].flatMap((nam
   name,
   `${name}.message`,
 ])
-const shownElsewhere = new Set(
+const dedicatedFieldNames = new Set(
   ['time', 'ts', 'timestamp', '@timestamp', 'datetime', 't', 'level', 'lvl', 'severity', 'levelname'].concat(
     messageNames,
   ),
@@ -72,9 +72,9 @@ function parse(line: DisplayLine): LineFields | null {
   if (cut) return null
   const all = text.startsWith('{') ? fromJson(text) : fromLogfmt(text)
   if (all === null || all.size === 0) return null
-  const named = messageNames.find((name) => all.has(name))
-  const fields = new Map([...all].filter(([name]) => !shownElsewhere.has(name.toLowerCase())))
-  const message = named === undefined ? null : (all.get(named) ?? null)
+  const messageKey = messageNames.find((name) => all.has(name))
+  const fields = new Map([...all].filter(([name]) => !dedicatedFieldNames.has(name.toLowerCase())))
+  const message = messageKey === undefined ? null : (all.get(messageKey) ?? null)
   const cause = isErrorOrWarning(line)
     ? causeNames.map((name) => all.get(name)).find((value) => value !== undefined && value !== '')
     : undefined
@@ -132,16 +132,16 @@ export interface LogColumns {
 
 export function detectColumns(lines: readonly DisplayLine[]): LogColumns {
   const values = new Map<string, Map<string, number>>()
-  let counted = 0
-  let withFields = 0
-  for (let index = lines.length - 1; index >= 0 && counted < SAMPLE_LINES; index--) {
+  let sampledLines = 0
+  let structuredLines = 0
+  for (let index = lines.length - 1; index >= 0 && sampledLines < SAMPLE_LINES; index--) {
     const line = lines[index]
     // Stack frames belong to the preceding line.
     if (line === undefined || line.frame) continue
-    counted += 1
+    sampledLines += 1
     const fields = fieldsOf(line)
     if (fields === null) continue
-    withFields += 1
+    structuredLines += 1
     for (const [name, value] of fields.fields) {
       const counts = values.get(name) ?? new Map<string, number>()
       counts.set(value, (counts.get(value) ?? 0) + 1)
@@ -156,7 +156,7 @@ export function detectColumns(lines: readonly DisplayLine[]): LogColumns {
     .slice(0, MAX_COLUMNS)
   return {
     all: names.map(({ name }) => column(name, [...(values.get(name)?.keys() ?? [])])),
-    isStructured: withFields * 2 > counted,
+    isStructured: structuredLines * 2 > sampledLines,
   }
 }
 
@@ -203,8 +203,8 @@ export class IncrementalColumns {
       this.#isStructured = detected.isStructured
     }
     for (const each of detected.all) {
-      const before = this.#known.get(each.name)
-      this.#known.set(each.name, { ...each, width: Math.max(each.width, before?.width ?? 0) })
+      const previousColumn = this.#known.get(each.name)
+      this.#known.set(each.name, { ...each, width: Math.max(each.width, previousColumn?.width ?? 0) })
     }
     return { all: [...this.#known.values()], isStructured: this.#isStructured, first: this.#defaults ?? [] }
   }

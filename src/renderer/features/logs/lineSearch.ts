@@ -52,13 +52,13 @@ export class LineSearch {
       this.#reset()
     }
     if (search === null || this.#results.get().state === 'stopped') return
-    let newest = this.#lastQueuedKey
+    let highestKey = this.#lastQueuedKey
     for (const line of lines) {
       if (line.key <= this.#lastQueuedKey) continue
       this.#waiting.push(line)
-      newest = Math.max(newest, line.key)
+      highestKey = Math.max(highestKey, line.key)
     }
-    this.#lastQueuedKey = newest
+    this.#lastQueuedKey = highestKey
     this.#prune(lines)
     if (!this.#isBusy) this.#next()
   }
@@ -107,14 +107,14 @@ export class LineSearch {
   }
 
   #addResults(lines: readonly DisplayLine[], response: SearchResponse): void {
-    let isNew = false
+    let hasNewHits = false
     for (const [index, line] of lines.entries()) {
       const hits = response[index]
       if (hits === null || hits === undefined) continue
       this.#hits.set(line.key, hits)
-      isNew = true
+      hasNewHits = true
     }
-    if (isNew && this.#results.get().state === 'done') this.#publish()
+    if (hasNewHits && this.#results.get().state === 'done') this.#publish()
   }
 
   #publish(): void {
@@ -124,8 +124,8 @@ export class LineSearch {
   /** Removes matches for lines that the buffer has dropped. */
   #prune(lines: readonly DisplayLine[]): void {
     if (this.#hits.size <= lines.length * 1.5) return
-    const kept = new Set(lines.map((line) => line.key))
-    for (const key of this.#hits.keys()) if (!kept.has(key)) this.#hits.delete(key)
+    const bufferedKeys = new Set(lines.map((line) => line.key))
+    for (const key of this.#hits.keys()) if (!bufferedKeys.has(key)) this.#hits.delete(key)
   }
 
   #terminateWorker(): void {

@@ -65,7 +65,7 @@ export class LogBuffer {
 
   private insert(line: LogLine): void {
     const { text, colours } = terminalLine(line.text)
-    const shown: DisplayLine = {
+    const displayLine: DisplayLine = {
       // Listing the fields is faster than a spread, which matters at 10,000 lines per second.
       seq: line.seq,
       at: line.at,
@@ -82,16 +82,16 @@ export class LogBuffer {
       ms: Date.parse(line.at),
     }
     let index = this.lines.length
-    while (index > 0 && isAfter(this.lines[index - 1], shown)) index--
-    if (index === this.lines.length) this.lines.push(shown)
+    while (index > 0 && isAfter(this.lines[index - 1], displayLine)) index--
+    if (index === this.lines.length) this.lines.push(displayLine)
     else {
       this.late++
-      this.lines.splice(index, 0, shown)
+      this.lines.splice(index, 0, displayLine)
     }
     this.characters += text.length
-    increase(this.byTask, shown.taskId)
-    increase(this.byService, shown.serviceId)
-    increase(this.byLevel, shown.level)
+    incrementCount(this.byTask, displayLine.taskId)
+    incrementCount(this.byService, displayLine.serviceId)
+    incrementCount(this.byLevel, displayLine.level)
   }
 
   private intern(id: string): string {
@@ -109,9 +109,9 @@ export class LogBuffer {
       if (line === undefined) break
       count += 1
       this.characters -= line.text.length
-      decrease(this.byTask, line.taskId)
-      decrease(this.byService, line.serviceId)
-      decrease(this.byLevel, line.level)
+      decrementCount(this.byTask, line.taskId)
+      decrementCount(this.byService, line.serviceId)
+      decrementCount(this.byLevel, line.level)
     }
     this.lines.splice(0, count)
     this.dropped += count
@@ -141,9 +141,10 @@ export function compareTimestamps(a: string, b: string): number {
   return left < right ? -1 : 1
 }
 
-const increase = <K>(counts: Map<K, number>, key: K): void => void counts.set(key, (counts.get(key) ?? 0) + 1)
+const incrementCount = <K>(counts: Map<K, number>, key: K): void =>
+  void counts.set(key, (counts.get(key) ?? 0) + 1)
 
-function decrease<K>(counts: Map<K, number>, key: K): void {
+function decrementCount<K>(counts: Map<K, number>, key: K): void {
   const left = (counts.get(key) ?? 0) - 1
   if (left > 0) counts.set(key, left)
   else counts.delete(key)

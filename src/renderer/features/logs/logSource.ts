@@ -97,7 +97,7 @@ export class LogSource {
     const bounds =
       last === undefined
         ? { tail: range.tail, ...(range.since === null ? {} : { since: range.since }) }
-        : { tail: 'all' as const, since: resumeFrom(positions, last) }
+        : { tail: 'all' as const, since: getResumeTime(positions, last) }
     const isNew = createNewLineFilter(positions)
     this.updateStatus({ unreadable: [] })
     for await (const item of logs.read({ connectionId, target, follow: true, ...bounds }, { signal })) {
@@ -119,10 +119,10 @@ export class LogSource {
     if (item.kind === 'lines') {
       this.buffer.append(item.lines.filter(isNew))
       // Remove a service from `unreadable` when new log lines arrive from it.
-      const left = unreadable.filter(({ serviceId }) =>
+      const stillUnreadable = unreadable.filter(({ serviceId }) =>
         item.lines.every((line) => line.serviceId !== serviceId),
       )
-      if (left.length < unreadable.length) this.updateStatus({ unreadable: left })
+      if (stillUnreadable.length < unreadable.length) this.updateStatus({ unreadable: stillUnreadable })
     } else if (item.kind === 'live') this.updateStatus({ state: 'live' })
     else if (item.kind === 'tasks')
       this.updateStatus({ tasks: new Map([...tasks, ...item.tasks.map((task) => [task.id, task] as const)]) })
@@ -148,10 +148,10 @@ function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPo
   const positions = new Map<string, { at: string; texts: Set<string> }>()
   for (const line of lines) {
     const source = sourceOf(line)
-    const known = positions.get(source)
-    const order = known === undefined ? 1 : compareTimestamps(line.at, known.at)
+    const position = positions.get(source)
+    const order = position === undefined ? 1 : compareTimestamps(line.at, position.at)
     if (order > 0) positions.set(source, { at: line.at, texts: new Set([line.text]) })
-    else if (order === 0) known?.texts.add(line.text)
+    else if (order === 0) position?.texts.add(line.text)
   }
   return positions
 }
@@ -159,10 +159,10 @@ function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPo
 /** Returns a filter that drops lines that were already received, because a resumed stream overlaps the previous stream. */
 function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (line: LogLine) => boolean {
   return (line) => {
-    const known = positions.get(sourceOf(line))
-    if (known === undefined) return true
-    const order = compareTimestamps(line.at, known.at)
-    return order > 0 || (order === 0 && !known.texts.has(line.text))
+    const position = positions.get(sourceOf(line))
+    if (position === undefined) return true
+    const order = compareTimestamps(line.at, position.at)
+    return order > 0 || (order === 0 && !position.texts.has(line.text))
   }
 }
 
@@ -170,7 +170,7 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
 const MAX_CLOCK_SKEW_MS = 300_000
 
 /** Returns the oldest read position that is within the maximum clock skew. */
-function resumeFrom(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
+function getResumeTime(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
   const bound = new Date(newest.ms - MAX_CLOCK_SKEW_MS).toISOString()
   const oldest = [...positions.values()]
     .map(({ at }) => at)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { axisTicks, dayStarts, formatFileTime, formatLineTime } from './logTime.ts'
+import { axisTicks, findDayStarts, formatFileTime, formatLineTime } from './logTime.ts'
 
 /** Local time, as the user sees it. */
 const at = (day: number, hour: number, minute = 0, second = 0): number =>
@@ -8,7 +8,7 @@ const at = (day: number, hour: number, minute = 0, second = 0): number =>
 describe('log timestamps', () => {
   it('include the date unless all lines are from today', () => {
     const starts = (of: readonly number[], now: number) => [
-      ...dayStarts(of.length, (index) => of[index] ?? 0, now),
+      ...findDayStarts(of.length, (index) => of[index] ?? 0, now),
     ]
     const times = [at(19, 10), at(19, 23, 59), at(22, 0), at(22, 10)]
     expect(starts(times, at(22, 12))).toEqual([0, 2])

@@ -6,13 +6,13 @@ const longDate = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })
 const pad2 = (value: number): string => String(value).padStart(2, '0')
 
 const startOfDay = (ms: number): number => new Date(ms).setHours(0, 0, 0, 0)
-const minutes = (at: Date): string => `${pad2(at.getHours())}:${pad2(at.getMinutes())}`
+const formatHourMinute = (at: Date): string => `${pad2(at.getHours())}:${pad2(at.getMinutes())}`
 
 /** Formats a time as `14:05:01.257`, or as `19 Dec 14:05:01.257` with the date. */
 export function formatLineTime(ms: number, withDate: boolean): string {
   const at = new Date(ms)
   if (Number.isNaN(at.getTime())) return ''
-  const time = `${minutes(at)}:${pad2(at.getSeconds())}.${String(at.getMilliseconds()).padStart(3, '0')}`
+  const time = `${formatHourMinute(at)}:${pad2(at.getSeconds())}.${String(at.getMilliseconds()).padStart(3, '0')}`
   return withDate ? `${shortDate(ms)} ${time}` : time
 }
 
@@ -28,7 +28,7 @@ export const formatFullDate = (ms: number): string => longDate.format(ms)
 /** `14:05:01`, preceded by the date if `reference` is on another day. */
 export function formatSpanTime(ms: number, reference: number): string {
   const at = new Date(ms)
-  const time = `${minutes(at)}:${pad2(at.getSeconds())}`
+  const time = `${formatHourMinute(at)}:${pad2(at.getSeconds())}`
   return startOfDay(ms) === startOfDay(reference) ? time : `${shortDate(ms)} ${time}`
 }
 
@@ -42,7 +42,7 @@ export function formatFileTime(ms: number): string {
  * Returns the indexes at which a new day starts. Empty if all lines are from today.
  * @param timeOf returns a line's time in epoch milliseconds. The lines must be sorted.
  */
-export function dayStarts(
+export function findDayStarts(
   count: number,
   timeOf: (index: number) => number,
   now: number,
@@ -89,13 +89,15 @@ export function axisTicks(from: number, to: number, maxTicks: number, now = Date
       if (at >= from) times.push(at)
   }
   if (times.length === 0) times.push(from)
-  let before = startOfDay(now)
+  let previousDay = startOfDay(now)
   return times.map((at) => {
-    const isNewDay = startOfDay(at) !== before
-    before = startOfDay(at)
+    const isNewDay = startOfDay(at) !== previousDay
+    previousDay = startOfDay(at)
     if (step >= DAY_MS) return { at, label: shortDate(at) }
     const time =
-      step < MINUTE_MS ? `${minutes(new Date(at))}:${pad2(new Date(at).getSeconds())}` : minutes(new Date(at))
+      step < MINUTE_MS
+        ? `${formatHourMinute(new Date(at))}:${pad2(new Date(at).getSeconds())}`
+        : formatHourMinute(new Date(at))
     return { at, label: isNewDay ? `${shortDate(at)} ${time}` : time }
   })
 }

@@ -42,12 +42,12 @@ const VISIBLE_FRAMES = 1
 
 /** A click selects only that level, and a second click selects all levels. With a modifier key, it toggles the level. */
 export function selectLevel(
-  before: ReadonlySet<LogLevel>,
+  previous: ReadonlySet<LogLevel>,
   level: LogLevel,
   isAdditive: boolean,
 ): ReadonlySet<LogLevel> {
-  if (!isAdditive) return before.size === 1 && before.has(level) ? new Set() : new Set([level])
-  const next = new Set(before)
+  if (!isAdditive) return previous.size === 1 && previous.has(level) ? new Set() : new Set([level])
+  const next = new Set(previous)
   if (!next.delete(level)) next.add(level)
   return next
 }
@@ -70,7 +70,7 @@ export class IncrementalView {
   #traces = new Map<string, { head: number; frames: number; row: number; hidden: boolean }>()
 
   update(lines: readonly DisplayLine[], filter: LogFilter): LogView {
-    const dropped = filter === this.#filter ? droppedSince(this.#lines, lines) : null
+    const dropped = filter === this.#filter ? countDroppedLines(this.#lines, lines) : null
     if (dropped !== null) this.#drop(dropped)
     else {
       this.#lines = []
@@ -90,12 +90,13 @@ export class IncrementalView {
 
   /** Removes the rows for the oldest `count` lines. */
   #drop(count: number): void {
-    let gone = 0
-    for (let index = 0; index < count; index++) if (this.#rows[gone]?.line === this.#lines[index]) gone++
-    if (gone === 0) return
-    for (const { folded, repeats } of this.#rows.splice(0, gone)) this.#count -= 1 + folded + repeats
-    this.#hits = this.#hits.filter((row) => row >= gone).map((row) => row - gone)
-    for (const trace of this.#traces.values()) trace.row -= gone
+    let removedRows = 0
+    for (let index = 0; index < count; index++)
+      if (this.#rows[removedRows]?.line === this.#lines[index]) removedRows++
+    if (removedRows === 0) return
+    for (const { folded, repeats } of this.#rows.splice(0, removedRows)) this.#count -= 1 + folded + repeats
+    this.#hits = this.#hits.filter((row) => row >= removedRows).map((row) => row - removedRows)
+    for (const trace of this.#traces.values()) trace.row -= removedRows
   }
 
   #add(line: DisplayLine, filter: LogFilter): void {
@@ -143,21 +144,24 @@ export class IncrementalView {
   }
 }
 
-function isRepeatedError(before: DisplayLine, line: DisplayLine): boolean {
-  if (before.frame || before.level !== line.level || before.serviceId !== line.serviceId) return false
+function isRepeatedError(previous: DisplayLine, line: DisplayLine): boolean {
+  if (previous.frame || previous.level !== line.level || previous.serviceId !== line.serviceId) return false
   const signature = getErrorSignature(line)
-  return signature !== null && signature === getErrorSignature(before)
+  return signature !== null && signature === getErrorSignature(previous)
 }
 
 /**
  * Returns how many lines were dropped from the front, provided that new lines were only appended. Returns null after any
  * other change.
  */
-export function droppedSince(before: readonly DisplayLine[], current: readonly DisplayLine[]): number | null {
+export function countDroppedLines(
+  previous: readonly DisplayLine[],
+  current: readonly DisplayLine[],
+): number | null {
   const [first] = current
-  if (before.length === 0) return 0
-  const dropped = first === undefined ? -1 : before.indexOf(first)
-  return dropped >= 0 && current[before.length - 1 - dropped] === before.at(-1) ? dropped : null
+  if (previous.length === 0) return 0
+  const dropped = first === undefined ? -1 : previous.indexOf(first)
+  return dropped >= 0 && current[previous.length - 1 - dropped] === previous.at(-1) ? dropped : null
 }
 
 /**
@@ -187,30 +191,30 @@ export interface LinePart {
 /** Splits a line at its matches for highlighting. @param text the line or a prefix of it */
 export function splitHits(text: string, hits: Hits): readonly LinePart[] {
   const parts: LinePart[] = []
-  let at = 0
+  let offset = 0
   for (let index = 0; index < hits.length; index += 2) {
     const from = hits[index] ?? 0
     if (from >= text.length) break
     const to = hits[index + 1] ?? from
-    if (from > at) parts.push({ text: text.slice(at, from), hit: false, from: at })
+    if (from > offset) parts.push({ text: text.slice(offset, from), hit: false, from: offset })
     parts.push({ text: text.slice(from, to), hit: true, from })
-    at = to
+    offset = to
   }
-  if (at < text.length) parts.push({ text: text.slice(at), hit: false, from: at })
+  if (offset < text.length) parts.push({ text: text.slice(offset), hit: false, from: offset })
   return parts
 }
 
 /** Splits a field value at the strings that the search matched in the raw line, for highlighting. */
-export function splitTexts(text: string, found: ReadonlySet<string>): readonly LinePart[] {
+export function splitTexts(text: string, matchedTexts: ReadonlySet<string>): readonly LinePart[] {
   const hits: number[] = []
-  for (let at = 0; found.size > 0 && at < text.length;) {
-    const [next] = [...found]
-      .map((each) => ({ from: text.indexOf(each, at), to: text.indexOf(each, at) + each.length }))
+  for (let offset = 0; matchedTexts.size > 0 && offset < text.length;) {
+    const [next] = [...matchedTexts]
+      .map((each) => ({ from: text.indexOf(each, offset), to: text.indexOf(each, offset) + each.length }))
       .filter(({ from, to }) => from >= 0 && to > from)
       .sort((a, b) => a.from - b.from || b.to - a.to)
     if (next === undefined) break
     hits.push(next.from, next.to)
-    at = next.to
+    offset = next.to
   }
   return splitHits(text, hits)
 }

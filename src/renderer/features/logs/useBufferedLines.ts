@@ -25,31 +25,31 @@ const FLOOD_INTERVAL_MS = 250
 
 /** @param paused while true the snapshot stays as it is and only `waiting` grows */
 export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLines {
-  const [shown, setShown] = useState<Snapshot>({ buffer, ...EMPTY, upTo: 0 })
+  const [snapshot, setSnapshot] = useState<Snapshot>({ buffer, ...EMPTY, upTo: 0 })
   /** The start and end time of the last render. */
   const lastRender = useRef({ from: 0, to: 0 })
   useEffect(() => {
     lastRender.current.to = performance.now()
     // oxlint-disable-next-line react/exhaustive-deps -- runs for each new snapshot
-  }, [shown])
+  }, [snapshot])
 
   useEffect(() => {
     let frame: number | null = null
     let timer: ReturnType<typeof setTimeout> | null = null
-    const upTo = () => buffer.dropped + buffer.lines.length
-    let drawn = 0
+    const countReceived = () => buffer.dropped + buffer.lines.length
+    let renderedCount = 0
     let isFlood = false
     const show = () =>
-      setShown((now) =>
+      setSnapshot((now) =>
         paused && now.buffer === buffer
-          ? { ...now, waiting: Math.max(0, upTo() - now.upTo) }
-          : { buffer, lines: [...buffer.lines], waiting: 0, isFlood, upTo: upTo() },
+          ? { ...now, waiting: Math.max(0, countReceived() - now.upTo) }
+          : { buffer, lines: [...buffer.lines], waiting: 0, isFlood, upTo: countReceived() },
       )
     const draw = () => {
       frame = null
       lastRender.current.from = performance.now()
-      isFlood = drawn > 0 && upTo() - drawn >= FLOOD_LINES
-      drawn = upTo()
+      isFlood = renderedCount > 0 && countReceived() - renderedCount >= FLOOD_LINES
+      renderedCount = countReceived()
       if (!isFlood) return show()
       startTransition(show)
       // Render again later to detect the end of the flood.
@@ -76,5 +76,5 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
     }
   }, [buffer, paused])
   // Keys restart with each buffer, so lines from the previous buffer must not be returned.
-  return shown.buffer === buffer ? shown : EMPTY
+  return snapshot.buffer === buffer ? snapshot : EMPTY
 }

@@ -57,29 +57,29 @@ export interface NodeUsageProps {
 }
 
 /** A node's CPU, memory or disk usage as a bar and a percentage. Disks also show the free space. */
-export function NodeUsage({ nodeId, of, trend = false }: NodeUsageProps) {
+export function NodeUsage({ nodeId, of: metric, trend = false }: NodeUsageProps) {
   const metrics = useMetrics()
   const node = metrics.nodes.get(nodeId)
   const age = useMetricAge(metrics, node?.at ?? null)
   const warnAt = useWarningThresholds(nodeId)
-  const percent = node === undefined ? null : nodePercent(node, of)
+  const percent = node === undefined ? null : nodePercent(node, metric)
   if (node === undefined || percent === null)
     return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
-  const level = age === null ? getUsageLevel(percent, warnAt[of]) : undefined
+  const level = age === null ? getUsageLevel(percent, warnAt[metric]) : undefined
   return (
     <span className={classes.share}>
-      {trend && of !== 'disk' && <NodeTrend nodeId={nodeId} of={of} />}
+      {trend && metric !== 'disk' && <NodeTrend nodeId={nodeId} of={metric} />}
       {age === null ? (
-        <UsageBar percent={percent} warnAt={warnAt[of]} />
+        <UsageBar percent={percent} warnAt={warnAt[metric]} />
       ) : (
         <span className={classes.age}>{age}</span>
       )}
-      <span className={classes.percent} data-level={level} title={getUsageTitle(node, of)}>
+      <span className={classes.percent} data-level={level} title={getUsageTitle(node, metric)}>
         <MetricValue metrics={metrics} at={node.at}>
           {formatPercent(percent)}
         </MetricValue>
       </span>
-      {of === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
+      {metric === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
         <span className={classes.free} data-level={level}>
           {formatBytes(node.diskTotal - node.diskUsed)}
         </span>
@@ -105,7 +105,7 @@ const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | n
   }))
 
 /** A 15-minute sparkline that combines the recorded history with live readings. */
-function NodeTrend({ nodeId, of }: NodeTrendProps) {
+function NodeTrend({ nodeId, of: metric }: NodeTrendProps) {
   const metrics = useMetrics()
   const recorded = useQuery({
     ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
@@ -114,52 +114,52 @@ function NodeTrend({ nodeId, of }: NodeTrendProps) {
     refetchInterval: false,
     staleTime: 60_000,
   }).data
-  const live = metrics.trends.get(nodeId) ?? noPoints
+  const livePoints = metrics.trends.get(nodeId) ?? noPoints
   const total = metrics.nodes.get(nodeId)?.memoryTotal ?? null
   const from = (metrics.at ?? 0) - TREND_WINDOW_MS
-  const liveFrom = live[0]?.at ?? Infinity
-  const earlier = recorded === undefined ? noPoints : trendOf(recorded, total)
-  const points = [...earlier.filter(({ at }) => at >= from && at < liveFrom), ...live]
+  const liveFrom = livePoints[0]?.at ?? Infinity
+  const recordedPoints = recorded === undefined ? noPoints : trendOf(recorded, total)
+  const points = [...recordedPoints.filter(({ at }) => at >= from && at < liveFrom), ...livePoints]
   return (
     <Sparkline
-      color={of === 'cpu' ? 1 : 2}
+      color={metric === 'cpu' ? 1 : 2}
       maxStep={Math.max(MAX_STEP_MS, 2.5 * metrics.paceMs) / TREND_WINDOW_MS}
       points={points.map((point) => {
-        const value = point[of]
+        const value = point[metric]
         return { x: Math.max(0, (point.at - from) / TREND_WINDOW_MS), y: value === null ? null : value / 100 }
       })}
     />
   )
 }
 
-function getUsageTitle(node: NodeMetrics, of: 'cpu' | 'memory' | 'disk'): string | undefined {
-  if (of === 'cpu')
+function getUsageTitle(node: NodeMetrics, metric: 'cpu' | 'memory' | 'disk'): string | undefined {
+  if (metric === 'cpu')
     return node.load === null ? undefined : `Load ${node.load.map((each) => each.toFixed(2)).join(', ')}`
   const [used, total] =
-    of === 'memory' ? [node.memoryUsed, node.memoryTotal] : [node.diskUsed, node.diskTotal]
+    metric === 'memory' ? [node.memoryUsed, node.memoryTotal] : [node.diskUsed, node.diskTotal]
   return used === null || total === null ? undefined : `${formatBytes(used)} of ${formatBytes(total)}`
 }
 
 /** A node's network traffic in MiB/s, or its uptime. */
 export function NodeNumber({
   nodeId,
-  of,
+  of: metric,
 }: {
   readonly nodeId: string
   readonly of: 'networkIn' | 'networkOut' | 'uptimeSeconds'
 }) {
   const metrics = useMetrics()
   const node = metrics.nodes.get(nodeId)
-  const value = node?.[of] ?? null
+  const value = node?.[metric] ?? null
   if (node === undefined || value === null)
     return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
   return (
     <MetricValue
       metrics={metrics}
       at={node.at}
-      title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}
+      title={metric === 'uptimeSeconds' ? formatSeconds(value) : undefined}
     >
-      {of === 'uptimeSeconds' ? formatSeconds(value).split(' ').slice(0, 2).join(' ') : formatRate(value)}
+      {metric === 'uptimeSeconds' ? formatSeconds(value).split(' ').slice(0, 2).join(' ') : formatRate(value)}
     </MetricValue>
   )
 }
@@ -170,7 +170,7 @@ export type LoadKind = 'cpu' | 'memory' | 'disk'
 export function ServicesLoad({
   ids,
   running,
-  of,
+  of: metric,
 }: {
   readonly ids: readonly string[]
   /** The number of running tasks, according to the managers. */
@@ -184,7 +184,7 @@ export function ServicesLoad({
     <LoadNumber
       metrics={metrics}
       load={load}
-      of={of}
+      of={metric}
       at={null}
       why={explainMissingTaskMetrics(running, nodes, metrics)}
     />
@@ -194,7 +194,7 @@ export function ServicesLoad({
 export function TaskLoad({
   task: { id, nodeId, phase },
   tasksOf,
-  of,
+  of: metric,
 }: {
   readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
   /** The service or node whose task metrics are subscribed to. */
@@ -203,16 +203,20 @@ export function TaskLoad({
 }) {
   const metrics = useMetrics(tasksOf)
   const taskMetrics = metrics.tasks.get(id)
-  const why = explainMissingTaskMetrics(phase === 'running' ? 1 : 0, nodeId === null ? [] : [nodeId], metrics)
+  const missingReason = explainMissingTaskMetrics(
+    phase === 'running' ? 1 : 0,
+    nodeId === null ? [] : [nodeId],
+    metrics,
+  )
   return (
     <LoadNumber
       metrics={metrics}
       load={taskMetrics === undefined ? null : loadOfTask(taskMetrics)}
       limit={taskMetrics?.memoryLimit ?? null}
       throttledPercent={taskMetrics?.throttledPercent ?? 0}
-      of={of}
+      of={metric}
       at={metrics.nodes.get(nodeId ?? '')?.at ?? null}
-      why={why}
+      why={missingReason}
     />
   )
 }
@@ -229,20 +233,28 @@ interface LoadNumberProps {
   readonly why: string
 }
 
-function LoadNumber({ metrics, load, limit = null, throttledPercent = 0, of, at, why }: LoadNumberProps) {
-  const value = load === null ? null : loadValue(load, of)
-  if (load === null || value === null) return <UnknownValue reason={why} />
+function LoadNumber({
+  metrics,
+  load,
+  limit = null,
+  throttledPercent = 0,
+  of: metric,
+  at,
+  why: missingReason,
+}: LoadNumberProps) {
+  const value = load === null ? null : loadValue(load, metric)
+  if (load === null || value === null) return <UnknownValue reason={missingReason} />
   const isPartial = load.measured < load.running
-  const percent = of === 'memory' ? percentOf(value, limit) : null
+  const percent = metric === 'memory' ? percentOf(value, limit) : null
   const note = isPartial
     ? `${load.measured} of ${load.running} tasks are measured`
-    : of === 'cpu' && throttledPercent >= 1
+    : metric === 'cpu' && throttledPercent >= 1
       ? `Throttled by its CPU limit ${formatPercent(throttledPercent)} of the time`
       : undefined
   return (
     <MetricValue metrics={metrics} at={at} title={note}>
       {isPartial && '≥ '}
-      {of === 'cpu' ? formatLoad(value) : of === 'memory' ? formatBytes(value) : formatRate(value)}
+      {metric === 'cpu' ? formatLoad(value) : metric === 'memory' ? formatBytes(value) : formatRate(value)}
       {percent !== null && (
         <span className={classes.ofLimit} data-level={getUsageLevel(percent, defaultWarnAt.memory)}>
           {formatPercent(percent)}
@@ -252,8 +264,8 @@ function LoadNumber({ metrics, load, limit = null, throttledPercent = 0, of, at,
   )
 }
 
-export const loadValue = (load: Load, of: LoadKind): number | null =>
-  of === 'cpu' ? load.cpuPercent : of === 'memory' ? load.memoryUsed : load.disk
+export const loadValue = (load: Load, metric: LoadKind): number | null =>
+  metric === 'cpu' ? load.cpuPercent : metric === 'memory' ? load.memoryUsed : load.disk
 
 /** CPU and memory with 15-minute sparklines, for the node map. */
 export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
@@ -262,21 +274,21 @@ export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
   const warnAt = useWarningThresholds(nodeId)
   return (
     <div className={classes.gauges}>
-      {(['cpu', 'memory'] as const).map((of) => {
-        const percent = node === undefined ? null : nodePercent(node, of)
+      {(['cpu', 'memory'] as const).map((metric) => {
+        const percent = node === undefined ? null : nodePercent(node, metric)
         return (
-          <div key={of} className={classes.gauge}>
-            <span className={classes.gaugeName}>{of === 'cpu' ? 'CPU' : 'Memory'}</span>
+          <div key={metric} className={classes.gauge}>
+            <span className={classes.gaugeName}>{metric === 'cpu' ? 'CPU' : 'Memory'}</span>
             {node === undefined || percent === null ? (
               <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
             ) : (
-              <span className={classes.gaugeValue} data-level={getUsageLevel(percent, warnAt[of])}>
+              <span className={classes.gaugeValue} data-level={getUsageLevel(percent, warnAt[metric])}>
                 <MetricValue metrics={metrics} at={node.at}>
                   {formatPercent(percent)}
                 </MetricValue>
               </span>
             )}
-            <NodeTrend nodeId={nodeId} of={of} />
+            <NodeTrend nodeId={nodeId} of={metric} />
           </div>
         )
       })}

@@ -35,8 +35,8 @@ function useSearch(): readonly [URLSearchParams, (name: string, value: string) =
   const [search, setSearch] = useSearchParams()
   const set = (name: string, value: string): void =>
     setSearch(
-      (before) => {
-        const next = new URLSearchParams(before)
+      (previous) => {
+        const next = new URLSearchParams(previous)
         next.set(name, value)
         return next
       },
@@ -56,7 +56,7 @@ export interface MetricsControlsProps {
 
 export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProps) {
   const [range, setRange] = useMetricsRange()
-  const [chosen, setLines] = useMetricsLines(kind)
+  const [selectedLines, setLines] = useMetricsLines(kind)
   const lines = [
     { value: 'each', label: breakdownLabels[kind] },
     { value: 'sum', label: totalLabels[kind] },
@@ -68,7 +68,7 @@ export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProp
         <SegmentedControl
           aria-label="Lines"
           data={kind === 'node' ? lines.toReversed() : lines}
-          value={chosen}
+          value={selectedLines}
           onChange={setLines}
         />
       )}

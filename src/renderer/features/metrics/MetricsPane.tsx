@@ -9,7 +9,7 @@ import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { useMetrics } from '../../api/metrics.ts'
 import { metricsQuery } from '../../api/queries.ts'
 import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
-import { role } from '../../theme/roles.ts'
+import { role } from '../../theme/colorRoles.ts'
 import { findGaps, nearestIndex, getSeriesStats } from '../../ui/chart/chartScale.ts'
 import { TimeChart, type ChartCursor, type ChartDot, type ChartLine } from '../../ui/chart/TimeChart.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -24,7 +24,7 @@ import {
   chartViews,
   historyBetween,
   markLabel,
-  onlyLine,
+  filterToSeries,
   restartsView,
   type ChartView,
 } from './metricsCharts.ts'
@@ -52,11 +52,12 @@ export function MetricsPane(props: MetricsPaneProps) {
     placeholderData: keepPreviousData,
   })
   const metrics = useMetrics()
-  const shown = useMemo(
-    () => (history.data === undefined || line === undefined ? history.data : onlyLine(history.data, line)),
+  const visibleHistory = useMemo(
+    () =>
+      history.data === undefined || line === undefined ? history.data : filterToSeries(history.data, line),
     [history.data, line],
   )
-  if (shown === undefined) {
+  if (visibleHistory === undefined) {
     if (history.error === null) return <LoadingRows label={`Loading metrics for ${name}`} />
     return (
       <LoadError
@@ -67,7 +68,7 @@ export function MetricsPane(props: MetricsPaneProps) {
     )
   }
   // Tasks that exit within a second are never measured.
-  if (!hasValues(shown) && shown.exits.list.length === 0) {
+  if (!hasValues(visibleHistory) && visibleHistory.exits.list.length === 0) {
     return (
       <EmptyState title="Nothing recorded yet">
         {subject.kind === 'node' && metrics.missing.has(subject.id)
@@ -77,7 +78,7 @@ export function MetricsPane(props: MetricsPaneProps) {
     )
   }
   // The key resets the zoom when the range changes.
-  return <Charts key={range} {...props} history={shown} />
+  return <Charts key={range} {...props} history={visibleHistory} />
 }
 
 const hasValues = ({ cpu, memory, disk, network }: MetricsHistory): boolean =>
@@ -99,7 +100,7 @@ function Charts({
   tasks = null,
 }: MetricsPaneProps & { readonly history: MetricsHistory }) {
   const [cursor, setCursor] = useState<ChartCursor | null>(null)
-  const other = useBackgroundOwner()
+  const backgroundOwner = useBackgroundOwner()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
   // A large swarm has no per-task history.
@@ -118,15 +119,15 @@ function Charts({
   )
   const diskTotal = useMetrics().nodes.get(subject.id)?.diskTotal ?? null
   const span = zooms.at(-1)
-  const shown = useMemo(
+  const visibleHistory = useMemo(
     () => (span === undefined ? history : historyBetween(history, span.from, span.to)),
     [history, span],
   )
-  const { times } = shown
+  const { times } = visibleHistory
   const charts = useMemo(
     () => [
       ...chartViews({
-        history: shown,
+        history: visibleHistory,
         kind: subject.kind,
         isSum,
         isByNode,
@@ -134,14 +135,19 @@ function Charts({
         diskTotal,
         // Network traffic is recorded per service, not per task.
       }).filter(({ id }) => line === undefined || id !== 'network'),
-      ...(tasks === null ? [] : [restartsView(shown.exits, tasks, shown.times[0] ?? 0)]),
+      ...(tasks === null ? [] : [restartsView(visibleHistory.exits, tasks, visibleHistory.times[0] ?? 0)]),
     ],
-    [shown, subject.kind, isSum, isByNode, memoryTotal, diskTotal, line, tasks],
+    [visibleHistory, subject.kind, isSum, isByNode, memoryTotal, diskTotal, line, tasks],
   )
   const first = times[0] ?? 0
   const last = times.at(-1) ?? 0
   const gaps = useMemo(() => {
-    const all = [...shown.cpu, ...shown.memory, ...shown.disk, ...shown.network]
+    const all = [
+      ...visibleHistory.cpu,
+      ...visibleHistory.memory,
+      ...visibleHistory.disk,
+      ...visibleHistory.network,
+    ]
     return findGaps(
       times,
       all.map((series) => series.values),
@@ -149,12 +155,12 @@ function Charts({
       ...gap,
       text: `not recorded from ${timeText(gap.from, last)} to ${timeText(gap.to, last)}`,
     }))
-  }, [shown, times, last])
+  }, [visibleHistory, times, last])
   const connectionId = useConnectionId()
   const service = useClusterSelect((state) =>
     subject.kind === 'service' ? (state.servicesById.get(subject.id)?.name ?? null) : null,
   )
-  const changeAt = useCallback(
+  const getChangeUrl = useCallback(
     (at: number) =>
       service === null
         ? address.activityAt(connectionId, name, at)
@@ -163,13 +169,13 @@ function Charts({
   )
   const marks = useMemo(
     () =>
-      shown.marks.map(({ at, text }) => ({
+      visibleHistory.marks.map(({ at, text }) => ({
         at,
         label: markLabel(text),
         text: `${timeText(at, last)} ${text}`,
-        to: changeAt(at),
+        to: getChangeUrl(at),
       })),
-    [shown.marks, last, changeAt],
+    [visibleHistory.marks, last, getChangeUrl],
   )
   const cursorAt = cursor === null ? null : cursor.at
   const hasSeconds = (times[1] ?? 0) - first < 60_000
@@ -186,7 +192,7 @@ function Charts({
                 {chart.note}
                 {chart.band !== null && '; gray: all others'}
               </span>
-              <span className={classes.now}>{nowText(chart)}</span>
+              <span className={classes.now}>{formatLatestValues(chart)}</span>
             </header>
             <TimeChart
               label={`${chart.title} of ${name}`}
@@ -200,8 +206,8 @@ function Charts({
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}
-              onZoom={(from, to) => setZooms((before) => [...before, { from, to }])}
-              onBack={() => setZooms((before) => before.slice(0, -1))}
+              onZoom={(from, to) => setZooms((previous) => [...previous, { from, to }])}
+              onBack={() => setZooms((previous) => previous.slice(0, -1))}
               timeText={readingTime}
               valuesText={(index) => valuesText(chart, index)}
               box={
@@ -222,7 +228,7 @@ function Charts({
       </div>
       <p className={classes.kept}>
         {span === undefined ? (
-          `Metrics are recorded while Swarmdeck is running${other === null ? '' : `, currently by ${other} on this computer`}.`
+          `Metrics are recorded while Swarmdeck is running${backgroundOwner === null ? '' : `, currently by ${backgroundOwner} on this computer`}.`
         ) : (
           <>
             {timeText(first, last)} to {timeText(last, last)}{' '}
@@ -244,7 +250,7 @@ const timeText = (at: number, reference: number): string =>
   formatSpanTime(at, reference).replace(/:\d\d$/, '')
 
 /** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
-function nowText(chart: ChartView): string {
+function formatLatestValues(chart: ChartView): string {
   if (chart.id === 'restarts') return `${chart.failed} failed`
   const total = chart.total?.at(-1) ?? null
   if (chart.total !== null) {
@@ -263,7 +269,7 @@ function nowText(chart: ChartView): string {
 }
 
 function valuesText(chart: ChartView, index: number): string {
-  if (chart.id === 'restarts') return nowText(chart)
+  if (chart.id === 'restarts') return formatLatestValues(chart)
   const known = chart.lines.flatMap((line) => {
     const value = line.values[index] ?? null
     return value === null ? [] : `${line.name} ${chart.format(value)}`.trim()

@@ -25,9 +25,9 @@ export function formatRate(bytesPerSecond: number): string {
 type Usage = Pick<ServiceMetrics, 'cpuPercent' | 'memoryUsed' | 'diskRead' | 'diskWrite'>
 
 /** Usage from 0 to 100. */
-export function nodePercent(node: NodeMetrics, of: 'cpu' | 'memory' | 'disk'): number | null {
-  if (of === 'cpu') return node.cpuPercent
-  return of === 'memory'
+export function nodePercent(node: NodeMetrics, metric: 'cpu' | 'memory' | 'disk'): number | null {
+  if (metric === 'cpu') return node.cpuPercent
+  return metric === 'memory'
     ? percentOf(node.memoryUsed, node.memoryTotal)
     : percentOf(node.diskUsed, node.diskTotal)
 }

@@ -16,7 +16,12 @@ interface LoadColumns<Row> {
   readonly settled: ThrottledMetrics
 }
 
-function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>): readonly Column<Row>[] {
+function loadColumns<Row>({
+  cell,
+  load,
+  memoryWidth,
+  settled: throttledMetrics,
+}: LoadColumns<Row>): readonly Column<Row>[] {
   const column = (of: LoadKind, label: string, width: number, priority: number): Column<Row> => ({
     id: `${of}Load`,
     label,
@@ -24,7 +29,7 @@ function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>
     priority,
     align: 'right',
     highestFirst: true,
-    sortSource: settled,
+    sortSource: throttledMetrics,
     sortBy: (row) => {
       const found = load(row)
       return found === null ? null : loadValue(found, of)
@@ -41,15 +46,15 @@ function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>
 /** For services and stacks. A stack shows the sum of its services. */
 export const servicesLoadColumns = <Row,>(
   servicesOf: (row: Row) => readonly Pick<Service, 'id' | 'running'>[],
-  settled: ThrottledMetrics,
+  throttledMetrics: ThrottledMetrics,
 ): readonly Column<Row>[] =>
   loadColumns({
-    settled,
+    settled: throttledMetrics,
     memoryWidth: 90,
     load: (row) =>
       loadOfServices(
         servicesOf(row).map((each) => each.id),
-        settled.get(),
+        throttledMetrics.get(),
       ),
     cell: (row, of) => {
       const services = servicesOf(row)
@@ -63,12 +68,15 @@ export const servicesLoadColumns = <Row,>(
     },
   })
 
-export const taskLoadColumns = (settled: ThrottledMetrics, of: TaskScope | null): readonly Column<Task>[] =>
+export const taskLoadColumns = (
+  throttledMetrics: ThrottledMetrics,
+  of: TaskScope | null,
+): readonly Column<Task>[] =>
   loadColumns({
-    settled,
+    settled: throttledMetrics,
     memoryWidth: 126,
     load: (task) => {
-      const found = settled.get().tasks.get(task.id)
+      const found = throttledMetrics.get().tasks.get(task.id)
       return found === undefined ? null : loadOfTask(found)
     },
     cell: (task, kind) => <TaskLoad task={task} tasksOf={of} of={kind} />,
@@ -77,16 +85,16 @@ export const taskLoadColumns = (settled: ThrottledMetrics, of: TaskScope | null)
 /** CPU, memory, disk, network traffic and uptime. */
 export function nodeMetricColumns<Row>(
   nodeOf: (row: Row) => Pick<SwarmNode, 'id'>,
-  settled: ThrottledMetrics,
+  throttledMetrics: ThrottledMetrics,
 ): readonly Column<Row>[] {
   const usageColumn = (of: 'cpu' | 'memory' | 'disk', label: string): Column<Row> => ({
     id: `${of}Share`,
     label,
     width: of === 'disk' ? 166 : 110,
     highestFirst: true,
-    sortSource: settled,
+    sortSource: throttledMetrics,
     sortBy: (row) => {
-      const node = settled.get().nodes.get(nodeOf(row).id)
+      const node = throttledMetrics.get().nodes.get(nodeOf(row).id)
       return node === undefined ? null : nodePercent(node, of)
     },
     cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} />,
@@ -98,7 +106,7 @@ export function nodeMetricColumns<Row>(
       },
     }),
   })
-  const number = (
+  const numberColumn = (
     of: 'networkIn' | 'networkOut' | 'uptimeSeconds',
     label: string,
     width: number,
@@ -110,16 +118,16 @@ export function nodeMetricColumns<Row>(
     priority,
     align: 'right',
     highestFirst: true,
-    sortSource: settled,
-    sortBy: (row) => settled.get().nodes.get(nodeOf(row).id)?.[of] ?? null,
+    sortSource: throttledMetrics,
+    sortBy: (row) => throttledMetrics.get().nodes.get(nodeOf(row).id)?.[of] ?? null,
     cell: (row) => <NodeNumber nodeId={nodeOf(row).id} of={of} />,
   })
   return [
     usageColumn('cpu', 'CPU'),
     usageColumn('memory', 'Memory'),
     usageColumn('disk', 'Disk used'),
-    number('networkIn', 'In, MiB/s', 68, 3),
-    number('networkOut', 'Out', 48, 3),
-    number('uptimeSeconds', 'Uptime', 60, 2),
+    numberColumn('networkIn', 'In, MiB/s', 68, 3),
+    numberColumn('networkOut', 'Out', 48, 3),
+    numberColumn('uptimeSeconds', 'Uptime', 60, 2),
   ]
 }

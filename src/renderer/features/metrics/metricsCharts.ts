@@ -1,13 +1,13 @@
 // Builds chart data from the history of a node, service or stack. MetricsPane renders it.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { highestOf, roundBytesAxisMax, roundAxisMax } from '../../ui/chart/chartScale.ts'
 import type { Values } from '../../ui/chart/LinePlot.tsx'
 import type { ChartLine, TimeChartProps } from '../../ui/chart/TimeChart.tsx'
 import { formatBytes } from '../../ui/format.ts'
-import type { Role } from '../../theme/roles.ts'
-import { stripCommonPrefix } from '../overview/shortNames.ts'
+import type { Role } from '../../theme/colorRoles.ts'
+import { stripCommonPrefix } from '../overview/shortHostnames.ts'
 import { taskReason } from '../services/taskReason.ts'
 import { formatLoad, formatPercent } from './formatMetrics.ts'
 
@@ -42,7 +42,7 @@ export interface ChartsInput {
 }
 
 /** Selects one series, and keeps the limits and markers. */
-export function onlyLine(history: MetricsHistory, name: string): MetricsHistory {
+export function filterToSeries(history: MetricsHistory, name: string): MetricsHistory {
   const pick = <Line extends { readonly name: string }>(lines: readonly Line[]): Line[] =>
     lines.filter((line) => line.name === name)
   return { ...history, cpu: pick(history.cpu), memory: pick(history.memory), disk: [], network: [] }
@@ -54,26 +54,28 @@ const MAX_LINES = 6
 export function chartViews(input: ChartsInput): readonly ChartView[] {
   const { history, kind, isSum, isByNode = false } = input
   const { cpuLimit, cpuReserved, memoryLimit, memoryReserved } = history.bounds
-  const each = isByNode ? 'per node' : kind === 'stack' ? 'per service' : 'per task'
-  const note = isSum ? 'total' : each
+  const grouping = isByNode ? 'per node' : kind === 'stack' ? 'per service' : 'per task'
+  const note = isSum ? 'total' : grouping
   // Limits and reservations apply per task.
   const withBounds = kind === 'service' && !isSum && !isByNode
   const cores = (value: number): string => `${formatLoad(value)} cores`
-  const lines = (of: 'cpu' | 'memory') =>
-    isByNode ? [...history[of].filter(({ name }) => name === ''), ...history.byNode[of]] : history[of]
-  const named = (drawn: ChartSeries): ChartSeries => {
-    if (!isByNode) return drawn
-    const short = stripCommonPrefix(drawn.lines.map(({ name }) => ({ id: name, hostname: name })))
+  const lines = (metric: 'cpu' | 'memory') =>
+    isByNode
+      ? [...history[metric].filter(({ name }) => name === ''), ...history.byNode[metric]]
+      : history[metric]
+  const named = (chartSeries: ChartSeries): ChartSeries => {
+    if (!isByNode) return chartSeries
+    const short = stripCommonPrefix(chartSeries.lines.map(({ name }) => ({ id: name, hostname: name })))
     return {
-      ...drawn,
-      lines: drawn.lines.map((line) => ({ ...line, short: short.get(line.name) ?? line.name })),
+      ...chartSeries,
+      lines: chartSeries.lines.map((line) => ({ ...line, short: short.get(line.name) ?? line.name })),
     }
   }
   const cpu = named(linesOf(lines('cpu'), isSum, 'chart-1', kind === 'service'))
   const memory = named(linesOf(lines('memory'), isSum, 'chart-2', kind === 'service'))
   return [
     kind === 'node'
-      ? view({
+      ? buildChartView({
           id: 'cpu',
           title: 'CPU',
           note: isSum ? 'all cores' : 'share of all cores per task',
@@ -81,7 +83,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           format: formatPercent,
           capacity: isSum ? 100 : null,
         })
-      : view({
+      : buildChartView({
           id: 'cpu',
           title: 'CPU',
           note: `cores ${note}`,
@@ -92,7 +94,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           round: (highest) => roundAxisMax(highest / 100) * 100,
           bounds: withBounds ? boundsOf(cpuLimit, cpuReserved, cores) : [],
         }),
-    view({
+    buildChartView({
       id: 'memory',
       title: 'Memory',
       note: `without file cache, ${note}`,
@@ -104,7 +106,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
     }),
     ...(kind === 'node'
       ? [
-          view({
+          buildChartView({
             id: 'disk' as const,
             title: 'Disk',
             note: "used on Docker's data disk",
@@ -115,7 +117,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           }),
         ]
       : []),
-    view({
+    buildChartView({
       id: 'network',
       title: 'Network',
       note: 'received and sent',
@@ -143,20 +145,32 @@ interface ViewInput extends ChartSeries, Pick<ChartView, 'id' | 'title' | 'note'
   readonly bounds?: ChartView['bounds']
 }
 
-function view({
+function buildChartView({
   round = roundAxisMax,
   scaleText,
   capacity = null,
   bounds = [],
-  ...drawn
+  ...chartSeries
 }: ViewInput): ChartView {
-  const highest = highestOf([...drawn.lines.map((line) => line.values), drawn.band?.highest ?? []])
-  const bound = Math.max(0, ...bounds.map((each) => each.value))
+  const highest = highestOf([
+    ...chartSeries.lines.map((line) => line.values),
+    chartSeries.band?.highest ?? [],
+  ])
+  const bound = Math.max(0, ...bounds.map((grouping) => grouping.value))
   // If the chart has a limit line, leave space above it for the label.
   const end = capacity ?? (bound >= highest && bound > 0 ? bound : round(highest))
   const top = bounds.length > 0 ? end * 1.12 : end
-  const scale = [end, end / 2].map((value) => ({ value, text: (scaleText ?? drawn.format)(value) }))
-  return { ...drawn, capacity, bounds, dots: [], top, scale, filled: drawn.lines.length === 1, failed: 0 }
+  const scale = [end, end / 2].map((value) => ({ value, text: (scaleText ?? chartSeries.format)(value) }))
+  return {
+    ...chartSeries,
+    capacity,
+    bounds,
+    dots: [],
+    top,
+    scale,
+    filled: chartSeries.lines.length === 1,
+    failed: 0,
+  }
 }
 
 function boundsOf(
@@ -179,8 +193,8 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
   const breakdown = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null
   if (isSum || breakdown.length === 0) {
-    const whole = total === null ? [] : [{ name: '', short: '', values: total, color, dashed: false }]
-    return { lines: whole, band: null, breakdown, total }
+    const totalLine = total === null ? [] : [{ name: '', short: '', values: total, color, dashed: false }]
+    return { lines: totalLine, band: null, breakdown, total }
   }
   const named = breakdown
     .toSorted((a, b) => byName(a.name, b.name))
@@ -195,7 +209,7 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
   const rest = named.filter((line) => !biggest.has(line.name)).map((line) => line.values)
   return {
     lines: named.filter((line) => biggest.has(line.name)),
-    band: { lowest: foldAll(rest, Math.min), highest: foldAll(rest, Math.max) },
+    band: { lowest: combineSeries(rest, Math.min), highest: combineSeries(rest, Math.max) },
     breakdown,
     total,
   }
@@ -219,7 +233,7 @@ function getLineStyle(
 }
 
 /** Combines the series point by point. A point is null only if it is null in all of them. */
-function foldAll(all: readonly Values[], fold: (a: number, b: number) => number): Values {
+function combineSeries(all: readonly Values[], fold: (a: number, b: number) => number): Values {
   return (all[0] ?? []).map((_, index) =>
     all.reduce<number | null>((result, values) => {
       const value = values[index] ?? null
@@ -233,7 +247,7 @@ export function historyBetween(history: MetricsHistory, from: number, to: number
   const start = history.times.findIndex((at) => at >= from)
   const end = history.times.findLastIndex((at) => at <= to) + 1
   if (start === -1 || end <= start) return history
-  const cut = (all: readonly Series[]): Series[] =>
+  const sliceSeries = (all: readonly Series[]): Series[] =>
     all.map((series) => ({ ...series, values: series.values.slice(start, end) }))
   const { before, list } = history.exits
   return {
@@ -243,11 +257,11 @@ export function historyBetween(history: MetricsHistory, from: number, to: number
       list: list.filter((exit) => exit.at >= from && exit.at <= to),
     },
     times: history.times.slice(start, end),
-    cpu: cut(history.cpu),
-    memory: cut(history.memory),
-    disk: cut(history.disk),
-    network: cut(history.network),
-    byNode: { cpu: cut(history.byNode.cpu), memory: cut(history.byNode.memory) },
+    cpu: sliceSeries(history.cpu),
+    memory: sliceSeries(history.memory),
+    disk: sliceSeries(history.disk),
+    network: sliceSeries(history.network),
+    byNode: { cpu: sliceSeries(history.byNode.cpu), memory: sliceSeries(history.byNode.memory) },
   }
 }
 
@@ -264,7 +278,7 @@ export function restartsView(
   from: number,
 ): ChartView {
   const recorded = new Set(exits.list.map((exit) => exit.taskId))
-  const known = tasks
+  const unrecordedExits = tasks
     .filter(
       ({ id, phase, since }) =>
         (phase === 'failed' || phase === 'ended') && Date.parse(since) >= from && !recorded.has(id),
@@ -275,8 +289,9 @@ export function restartsView(
       why: task.phase === 'failed' ? (taskReason(task) ?? 'failed') : 'replaced',
       isBad: task.phase === 'failed',
     }))
-  const ends = [...exits.list.map((exit) => ({ ...exit, isBad: true })), ...known]
-  const countFailures = (name: string): number => ends.filter((end) => end.isBad && end.name === name).length
+  const allExits = [...exits.list.map((exit) => ({ ...exit, isBad: true })), ...unrecordedExits]
+  const countFailures = (name: string): number =>
+    allExits.filter((end) => end.isBad && end.name === name).length
   const names = [...new Set([...tasks, ...exits.list].map(({ name }) => name))]
     .toSorted((a, b) => countFailures(b) - countFailures(a) || byName(a, b))
     .slice(0, MAX_REPLICA_ROWS)
@@ -297,11 +312,13 @@ export function restartsView(
     format: String,
     top: Math.max(1, names.length),
     scale: names.map((name) => ({ value: rowOf(name), text: name.slice(name.indexOf('.')) })),
-    dots: ends
+    dots: allExits
       .filter(({ name }) => names.includes(name))
       .map(({ at, name, why, isBad }) => ({ at, value: rowOf(name), text: `${name}: ${why}`, isBad })),
     failed:
-      (exits.list.at(-1)?.number ?? exits.before) - exits.before + known.filter(({ isBad }) => isBad).length,
+      (exits.list.at(-1)?.number ?? exits.before) -
+      exits.before +
+      unrecordedExits.filter(({ isBad }) => isBad).length,
   }
 }
 

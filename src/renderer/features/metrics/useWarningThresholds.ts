@@ -17,14 +17,14 @@ export function useWarningThresholds(nodeId: string): Limits {
 
 /** For each metric, the lowest threshold of the rules that cover this node, or else the default. */
 export function getWarningThresholds(rules: readonly AlertRule[], name: string | undefined): Limits {
-  const watched = rules.filter(
+  const applicableRules = rules.filter(
     ({ on, only }) => on && (only.length === 0 || (name !== undefined && only.includes(name))),
   )
-  const lowest = (of: keyof Limits): number => {
-    const limits = watched.flatMap(({ when }) =>
-      when.kind === 'figure' && when.figure === of ? when.over : [],
+  const lowest = (metric: keyof Limits): number => {
+    const limits = applicableRules.flatMap(({ when }) =>
+      when.kind === 'figure' && when.figure === metric ? when.over : [],
     )
-    return limits.length === 0 ? defaultWarnAt[of] : Math.min(...limits)
+    return limits.length === 0 ? defaultWarnAt[metric] : Math.min(...limits)
   }
   return { cpu: lowest('cpu'), memory: lowest('memory'), disk: lowest('disk') }
 }

@@ -8,7 +8,7 @@ import { unevenServices } from '../../../shared/swarm/unevenServices.ts'
 import { useClusterSnapshots, type ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { withoutFrom } from '../actions/withoutFrom.ts'
+import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { RebalanceDialog } from './RebalanceDialog.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
@@ -37,7 +37,7 @@ export function ActivateDialog({ actions: requested, ...common }: ActivateDialog
       confirm={title}
       provisional={title}
       onAccepted={onAccepted}
-      onRecheck={() => setActions(withoutFrom(actions))}
+      onRecheck={() => setActions(withoutPreconditions(actions))}
     />
   )
 }

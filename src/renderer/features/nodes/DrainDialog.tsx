@@ -2,8 +2,8 @@ import { Switch } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { withoutFrom } from '../actions/withoutFrom.ts'
-import { withOtherNodes } from './withOtherNodes.ts'
+import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
+import { withBulkNodeIds } from './withBulkNodeIds.ts'
 import { PlacementTable } from './PlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
@@ -20,7 +20,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
   const [baseActions, setBaseActions] = useState(requested)
   const [scaleUpFirst, setScaleUpFirst] = useState(requested[0].scaleUpFirst ?? false)
   const actions = useMemo<readonly [Drain, ...Drain[]]>(() => {
-    const [first, ...rest] = withOtherNodes(baseActions)
+    const [first, ...rest] = withBulkNodeIds(baseActions)
     return [{ ...first, scaleUpFirst }, ...rest.map((each) => ({ ...each, scaleUpFirst }))]
   }, [baseActions, scaleUpFirst])
   const title = useNodeActionTitle(common.connectionId, actions)
@@ -31,7 +31,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       confirm={title}
       provisional={title}
       hasField={false}
-      onRecheck={() => setBaseActions(withoutFrom(baseActions))}
+      onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ preview }) => (
         <>

@@ -1,6 +1,6 @@
 // One effect of a node failure, or one single point of failure, with its suggested fixes.
 import type { ReactNode } from 'react'
-import type { FailureCause } from '../../../shared/model/failure.ts'
+import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'

@@ -30,7 +30,7 @@ const order: readonly Availability[] = ['drain', 'pause', 'active']
 
 /** Shows only the buttons that would change at least one of the nodes. */
 export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
-  const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
+  const connectedNodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
   return (
     <>
       <NodeButtons nodes={nodes} />
@@ -38,7 +38,7 @@ export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
         action={nodes.map(toRemoveAction)}
         icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
         color="red"
-        disabledReason={getRemoveDisabledReason(nodes, connected)}
+        disabledReason={getRemoveDisabledReason(nodes, connectedNodeId)}
       >
         Remove
       </ActionButton>
@@ -48,7 +48,9 @@ export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
 
 /** All buttons except Remove. */
 export function NodeButtons({ nodes }: NodeBulkActionsProps) {
-  const managers = useClusterSelect((state) => state.nodes.filter(({ role }) => role === 'manager').length)
+  const managerCount = useClusterSelect(
+    (state) => state.nodes.filter(({ role }) => role === 'manager').length,
+  )
   return (
     <>
       {order.map((availability) => {
@@ -76,7 +78,7 @@ export function NodeButtons({ nodes }: NodeBulkActionsProps) {
             key={role}
             action={withRole.map(toRoleAction)}
             icon={<Icon size={15} stroke={1.6} aria-hidden />}
-            disabledReason={getRoleDisabledReason(withRole, managers)}
+            disabledReason={getRoleDisabledReason(withRole, managerCount)}
           >
             {role === 'worker' ? 'Promote' : 'Demote'}
           </ActionButton>

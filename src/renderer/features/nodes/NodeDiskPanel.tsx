@@ -13,7 +13,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { MachineSectionHeader } from './MachineSectionHeader.tsx'
-import machine from './NodeMachine.module.css'
+import machine from './MachineTab.module.css'
 import classes from './NodeDisk.module.css'
 
 const categoryLabels: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {
@@ -86,9 +86,9 @@ interface DiskUsageProps {
 }
 
 export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
-  const measured = categories.reduce((sum, { bytes }) => sum + bytes, 0)
+  const dockerBytes = categories.reduce((sum, { bytes }) => sum + bytes, 0)
   // Docker counts links and sparse files differently from the file system, so the remainder can be negative.
-  const other = used === null ? 0 : Math.max(0, used - measured)
+  const otherBytes = used === null ? 0 : Math.max(0, used - dockerBytes)
   const rows = [
     ...categories.map(({ kind, bytes, largest }) => ({
       kind: kind as string,
@@ -96,9 +96,9 @@ export function DiskUsage({ disk: { parts: categories, notes }, used, total }: D
       bytes,
       largest,
     })),
-    ...(other > 0 ? [{ kind: 'other', word: 'Other files', bytes: other, largest: null }] : []),
+    ...(otherBytes > 0 ? [{ kind: 'other', word: 'Other files', bytes: otherBytes, largest: null }] : []),
   ]
-  const scale = Math.max(total ?? 0, measured + other, 1)
+  const scale = Math.max(total ?? 0, dockerBytes + otherBytes, 1)
   return (
     <>
       <div className={classes.bar} aria-hidden="true">

@@ -1,7 +1,7 @@
 // Shows what would happen if this node failed now. /api/swarm/nodes/ID/failure returns the same data.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import type { FailureFinding } from '../../../shared/model/failure.ts'
+import type { FailureFinding } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
@@ -77,7 +77,7 @@ function Title({
 }
 
 /** A warning icon for the tab, shown if losing this node would leave a service down or without its data. */
-export function FailureMark(props: Props) {
+export function FailureWarningIcon(props: Props) {
   const { data } = useNodeFailure(props)
   const isBad = data?.findings.some(({ tone }) => tone === 'bad') === true
   return isBad ? <StatusGlyph status="warn" size={13} label="Some services would stay down" /> : null

@@ -49,14 +49,21 @@ export function NodeMenu(props: NodeMenuProps) {
 export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
   const act = useActionDialog()
   const blocked = useBlocked()
-  const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
-  const managers = useClusterSelect((state) => state.nodes.filter(({ role }) => role === 'manager').length)
+  const connectedNodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
+  const managerCount = useClusterSelect(
+    (state) => state.nodes.filter(({ role }) => role === 'manager').length,
+  )
   const { availability, role } = node
   const disabledReasons = {
-    role: getRoleDisabledReason([node], managers),
-    removal: getRemoveDisabledReason([node], connected),
+    role: getRoleDisabledReason([node], managerCount),
+    removal: getRemoveDisabledReason([node], connectedNodeId),
   }
-  const item = (Icon: typeof IconDots, label: string, action: ActionInput, reason: string | null = null) => (
+  const renderItem = (
+    Icon: typeof IconDots,
+    label: string,
+    action: ActionInput,
+    reason: string | null = null,
+  ) => (
     <Menu.Item
       disabled={blocked !== null || reason !== null}
       leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
@@ -70,18 +77,20 @@ export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
   return (
     <>
       {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
-      {!overflowOnly && availability !== 'drain' && item(IconTransferOut, 'Drain…', toDrainAction(node))}
+      {!overflowOnly &&
+        availability !== 'drain' &&
+        renderItem(IconTransferOut, 'Drain…', toDrainAction(node))}
       {!overflowOnly &&
         availability !== 'pause' &&
-        item(IconPlayerPause, 'Pause…', toAvailabilityAction(node, 'pause'))}
+        renderItem(IconPlayerPause, 'Pause…', toAvailabilityAction(node, 'pause'))}
       {!overflowOnly &&
         availability !== 'active' &&
-        item(IconPlayerPlay, 'Activate…', toAvailabilityAction(node, 'active'))}
+        renderItem(IconPlayerPlay, 'Activate…', toAvailabilityAction(node, 'active'))}
       {!overflowOnly &&
         (role === 'worker'
-          ? item(IconArrowBigUpLine, 'Promote…', toRoleAction(node), disabledReasons.role)
-          : item(IconArrowBigDownLine, 'Demote…', toRoleAction(node), disabledReasons.role))}
-      {item(IconTrash, 'Remove…', toRemoveAction(node), disabledReasons.removal)}
+          ? renderItem(IconArrowBigUpLine, 'Promote…', toRoleAction(node), disabledReasons.role)
+          : renderItem(IconArrowBigDownLine, 'Demote…', toRoleAction(node), disabledReasons.role))}
+      {renderItem(IconTrash, 'Remove…', toRemoveAction(node), disabledReasons.removal)}
     </>
   )
 }

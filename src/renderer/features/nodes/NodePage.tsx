@@ -28,12 +28,12 @@ import { NodeTerminalButton } from '../terminals/TerminalButton.tsx'
 import { InterruptedNodeNotice } from './InterruptedNodeNotice.tsx'
 import { NodeButtons } from './NodeBulkActions.tsx'
 import { NodeFacts } from './NodeFacts.tsx'
-import { FailureMark, NodeFailurePanel } from './NodeFailurePanel.tsx'
+import { FailureWarningIcon, NodeFailurePanel } from './NodeFailurePanel.tsx'
 import { linkCommand, linkStatus } from './nodeLinkFormat.ts'
 import { NodeLabels } from './NodeLabels.tsx'
 import { NodeLiveMetrics } from './NodeLiveMetrics.tsx'
 import { NodeMenu } from './NodeMenu.tsx'
-import { NodeMachine } from './NodeMachine.tsx'
+import { MachineTab } from './MachineTab.tsx'
 import { formatRole, formatNoTasks } from './nodeHelpers.ts'
 import { useNodeLinks } from './useNodeLinks.ts'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
@@ -49,7 +49,7 @@ export function NodePage() {
 
 function Detail({ node }: { readonly node: SwarmNode }) {
   const connectionId = useConnectionId()
-  const live = useTasksOfNode(node.id)
+  const liveTasks = useTasksOfNode(node.id)
   const [search, setSearch] = useSearchParams()
   const tab = search.get('tab') ?? 'tasks'
   const nodeLinks = useNodeLinks(connectionId)
@@ -62,16 +62,16 @@ function Detail({ node }: { readonly node: SwarmNode }) {
     enabled: showStopped || node.state === 'down',
   })
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
-  const running = live.filter((task) => task.phase === 'running').length
+  const runningCount = liveTasks.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((state) => state.health)
   // A node that left the swarm is also reported as down, but its containers are known to have stopped.
   const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
-  const all = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
-  const possiblyRunning = isDown ? (all?.filter(mayStillRun) ?? null) : null
-  const { status, word } = nodeStatus(node, running)
-  const press = useNodeShortcuts()
-  usePageKeys(['l', 't'], (key) => press(key, node))
-  const inspect = `docker node inspect ${node.id}`
+  const allTasks = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
+  const possiblyRunning = isDown ? (allTasks?.filter(mayStillRun) ?? null) : null
+  const { status, word } = nodeStatus(node, runningCount)
+  const handleShortcut = useNodeShortcuts()
+  usePageKeys(['l', 't'], (key) => handleShortcut(key, node))
+  const inspectCommand = `docker node inspect ${node.id}`
   const logs = useMemo(() => ({ kind: 'node' as const, id: node.id }), [node.id])
   return (
     <DetailPage
@@ -93,7 +93,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
     >
       <InterruptedNodeNotice connectionId={connectionId} node={node} />
       <FindingNotice kind="nodeLeft" id={node.id} />
-      <NodeFacts node={node} tasks={live} />
+      <NodeFacts node={node} tasks={liveTasks} />
       {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
       <DetailTabs
         current={tab}
@@ -103,7 +103,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
           {
             id: 'tasks',
             label: 'Tasks',
-            count: possiblyRunning?.length ?? running,
+            count: possiblyRunning?.length ?? runningCount,
             command: `docker node ps ${node.id} --no-trunc`,
             tools: <StoppedTasksToggle checked={showStopped} onChange={setShowStopped} />,
             content: (
@@ -115,7 +115,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
                 />
                 <TaskTable
                   label={`Tasks of ${node.hostname}`}
-                  tasks={showStopped ? (all ?? live) : isDown ? possiblyRunning : live}
+                  tasks={showStopped ? (allTasks ?? liveTasks) : isDown ? possiblyRunning : liveTasks}
                   showStopped={showStopped}
                   of="node"
                   {...(isDown
@@ -150,13 +150,13 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             id: 'labels',
             label: 'Labels',
             count: Object.keys(node.labels).length,
-            command: inspect,
+            command: inspectCommand,
             content: <NodeLabels node={node} />,
           },
           {
             id: 'machine',
             label: 'Machine',
-            command: link === null ? inspect : linkCommand(link),
+            command: link === null ? inspectCommand : linkCommand(link),
             icon: (connectionStatus?.status === 'bad' || connectionStatus?.status === 'warn') && (
               <StatusGlyph
                 status={connectionStatus.status}
@@ -164,19 +164,19 @@ function Detail({ node }: { readonly node: SwarmNode }) {
                 label={`Connection: ${connectionStatus.word}`}
               />
             ),
-            content: <NodeMachine connectionId={connectionId} node={node} links={nodeLinks} />,
+            content: <MachineTab connectionId={connectionId} node={node} links={nodeLinks} />,
           },
           {
             id: 'failure',
             label: 'If it fails',
-            command: inspect,
-            icon: <FailureMark connectionId={connectionId} node={node} />,
+            command: inspectCommand,
+            icon: <FailureWarningIcon connectionId={connectionId} node={node} />,
             content: <NodeFailurePanel connectionId={connectionId} node={node} />,
           },
           {
             id: 'spec',
             label: 'Spec',
-            command: inspect,
+            command: inspectCommand,
             content: (
               <RawObject
                 label={`Spec of ${node.hostname}`}

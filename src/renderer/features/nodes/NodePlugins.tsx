@@ -2,7 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { FactList } from '../../ui/FactList.tsx'
 import { pluginFacts } from './machineFacts.ts'
-import classes from './NodeMachine.module.css'
+import classes from './MachineTab.module.css'
 
 export function NodePlugins({ node }: { readonly node: SwarmNode }) {
   const facts = pluginFacts(node.plugins)

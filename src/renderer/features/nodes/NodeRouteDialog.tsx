@@ -8,7 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/cluster.ts'
 import { appInfoQuery } from '../../api/queries.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
-import type { Send } from '../../ui/form/useFormState.ts'
+import type { SubmitHandler } from '../../ui/form/useFormState.ts'
 import { emptyForm, formOf, readForm, type ConnectionForm } from '../connections/connectionForm.ts'
 import { EndpointFields } from '../connections/EndpointFields.tsx'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
@@ -31,7 +31,7 @@ export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRoute
   const form = useEndpointForm(initialForm(link.own, connection, node), (values) =>
     readForm({ ...values, name: node.hostname }, link.own ?? undefined),
   )
-  const save: Send<ConnectionDraft> = async ({ endpoint }, signal) => {
+  const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
     await client.nodes.setLink({ connectionId, node: node.id, endpoint }, { signal })
     onClose()
   }

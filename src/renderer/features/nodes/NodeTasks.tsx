@@ -4,7 +4,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import { Honeycomb } from '../../ui/Honeycomb.tsx'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { PhaseBar } from '../../ui/PhaseBar.tsx'
-import { countPhases } from '../../ui/phases.ts'
+import { countPhases } from '../../ui/taskPhases.ts'
 import classes from './NodesPage.module.css'
 
 export interface NodeTasksProps {

@@ -10,10 +10,10 @@ import { ListPage } from '../../ui/ListPage.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
 import type { Facet } from '../../ui/table/column.ts'
-import { currentTasks } from '../../ui/phases.ts'
+import { currentTasks } from '../../ui/taskPhases.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
-import { ConnectMissingNodes } from './connect/ConnectNodesButton.tsx'
+import { ConnectMissingNodesButton } from './connect/ConnectNodesButton.tsx'
 import { NodesTabs } from './network/NodesTabs.tsx'
 import { NodeBulkActions } from './NodeBulkActions.tsx'
 import { nodeColumns, nodeReason, nodeStatusOrder, statusOfRow, type NodeRow } from './nodeColumns.tsx'
@@ -73,13 +73,18 @@ const facets: readonly Facet<NodeRow>[] = [
 
 export function NodesPage() {
   const { connection, nodes, tasksByNode, health } = useCluster()
-  const settled = useThrottledMetrics()
+  const throttledMetrics = useThrottledMetrics()
   const { links } = useNodeLinks(connection.id)
   // Hide the Connection column if all node connections are healthy.
-  const withLinks = [...(links?.values() ?? [])].some((link) => linkStatus(link.state).status !== 'ok')
+  const showConnectionColumn = [...(links?.values() ?? [])].some(
+    (link) => linkStatus(link.state).status !== 'ok',
+  )
   const columns = useMemo(
-    () => nodeColumns(connection.id, settled).filter((column) => withLinks || column.id !== 'link'),
-    [connection.id, settled, withLinks],
+    () =>
+      nodeColumns(connection.id, throttledMetrics).filter(
+        (column) => showConnectionColumn || column.id !== 'link',
+      ),
+    [connection.id, throttledMetrics, showConnectionColumn],
   )
   const problems = useMemo(() => (health?.reasons ?? []).filter(({ kind }) => isNodeProblem(kind)), [health])
   const rows = useMemo<readonly NodeRow[]>(
@@ -98,8 +103,11 @@ export function NodesPage() {
       }),
     [nodes, tasksByNode, links, problems],
   )
-  const press = useNodeShortcuts()
-  const onLetter = useCallback((key: string, { node }: NodeRow) => press(key, node), [press])
+  const handleShortcut = useNodeShortcuts()
+  const onLetter = useCallback(
+    (key: string, { node }: NodeRow) => handleShortcut(key, node),
+    [handleShortcut],
+  )
   return (
     <ListPage
       title="Nodes"
@@ -121,7 +129,7 @@ export function NodesPage() {
       create={
         <>
           <TestConnectionsButton connectionId={connection.id} />
-          <ConnectMissingNodes connectionId={connection.id} />
+          <ConnectMissingNodesButton connectionId={connection.id} />
           <RebalanceButton />
           <AddMachinesButton connectionId={connection.id} isPrimary>
             Add a node

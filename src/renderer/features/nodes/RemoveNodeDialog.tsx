@@ -3,7 +3,7 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { createForceSlots } from './ForceCheckbox.tsx'
-import { withOtherNodes } from './withOtherNodes.ts'
+import { withBulkNodeIds } from './withBulkNodeIds.ts'
 import { PlacementTable } from './PlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
@@ -19,7 +19,7 @@ export interface RemoveNodeDialogProps {
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
   const [force, setForce] = useState(requested[0].force ?? false)
   const actions = useMemo<readonly [Remove, ...Remove[]]>(() => {
-    const [first, ...rest] = withOtherNodes(requested)
+    const [first, ...rest] = withBulkNodeIds(requested)
     return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
   }, [requested, force])
   const forceSlots = createForceSlots({

@@ -2,7 +2,7 @@
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { withoutFrom } from '../actions/withoutFrom.ts'
+import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
@@ -33,7 +33,7 @@ export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {
       confirm={title}
       provisional={title}
       hasField={false}
-      onRecheck={() => setBaseAction(withoutFrom([baseAction])[0])}
+      onRecheck={() => setBaseAction(withoutPreconditions([baseAction])[0])}
       afterError={forceSlots.afterError}
     >
       {({ refusal }) => forceSlots.inForm(refusal)}

@@ -2,7 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import { formatBytes, formatExact, formatPlural, formatSeconds } from '../../ui/format.ts'
-import { certificateRows, formatTimeLeft } from '../cluster/certificateFacts.ts'
+import { certificateRows, formatTimeLeft } from '../cluster/certificateExpiry.ts'
 
 export interface MachineFact {
   readonly label: string
@@ -49,12 +49,12 @@ function certificateFact({ certificate }: NodeMachine, now: number): MachineFact
     [{ nodeId: '', hostname: '', currentRoot: true, error: null, ...certificate }],
     now,
   )
-  const left = row?.secondsLeft ?? 0
+  const secondsLeft = row?.secondsLeft ?? 0
   const until = formatExact(certificate.until)
   return fact(
     'Certificate',
-    left <= 0 ? `Expired on ${until}` : `${formatTimeLeft(left)} left, until ${until}`,
-    left <= 0 || (row?.isLate ?? false),
+    secondsLeft <= 0 ? `Expired on ${until}` : `${formatTimeLeft(secondsLeft)} left, until ${until}`,
+    secondsLeft <= 0 || (row?.isLate ?? false),
   )
 }
 

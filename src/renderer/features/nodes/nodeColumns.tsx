@@ -16,7 +16,7 @@ import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { nodeMetricColumns } from '../metrics/metricColumns.tsx'
-import { Restarts } from '../services/Restarts.tsx'
+import { RestartCount } from '../services/RestartCount.tsx'
 import { linkOrder, linkStatus } from './nodeLinkFormat.ts'
 import { NodeTasks } from './NodeTasks.tsx'
 import { formatAvailability, formatLabels, formatRole } from './nodeHelpers.ts'
@@ -47,7 +47,7 @@ export const nodeStatusOrder = [
 export const statusOfRow = ({ node, running }: NodeRow) => nodeStatus(node, running)
 
 /** @param sortMetrics the throttled values that the metric columns are sorted by */
-export function nodeColumns(connectionId: string, settled: ThrottledMetrics): readonly Column<NodeRow>[] {
+export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics): readonly Column<NodeRow>[] {
   return [
     {
       id: 'status',
@@ -101,7 +101,7 @@ export function nodeColumns(connectionId: string, settled: ThrottledMetrics): re
       sortBy: (row) => row.running,
       cell: ({ node, tasks }) => <NodeTasks node={node} tasks={tasks} />,
     },
-    ...nodeMetricColumns<NodeRow>((row) => row.node, settled),
+    ...nodeMetricColumns<NodeRow>((row) => row.node, sortMetrics),
     {
       id: 'restarts',
       label: 'Restarts',
@@ -109,8 +109,8 @@ export function nodeColumns(connectionId: string, settled: ThrottledMetrics): re
       align: 'right',
       priority: 3,
       hidden: true,
-      sortBy: restartsOn,
-      cell: (row) => <Restarts count={restartsOn(row)} />,
+      sortBy: countRestarts,
+      cell: (row) => <RestartCount count={countRestarts(row)} />,
     },
     {
       id: 'engine',
@@ -203,7 +203,7 @@ export function nodeColumns(connectionId: string, settled: ThrottledMetrics): re
 }
 
 /** Counts only the tasks that are currently on the node. */
-const restartsOn = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
+const countRestarts = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
 
 /** Shows Docker's message for an unresponsive node, or else the node's health problem. */
 export function nodeReason(row: NodeRow): RowReason | null {

@@ -13,19 +13,19 @@ export interface LabelEdit {
 }
 
 /** @param liveLabels the node's current labels. The draft is cleared once they contain the user's changes. */
-export function useLabelEdit(live: Labels): LabelEdit {
+export function useLabelEdit(liveLabels: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
-  const [seen, setSeen] = useState(live)
+  const [previousLabels, setPreviousLabels] = useState(liveLabels)
   // Check only when the live labels change, because a half-typed row can match them by coincidence.
-  if (!sameLabels(seen, live)) {
-    setSeen(live)
-    if (edit !== null && includesEdit(edit.from, labelsOf(edit.pairs), live)) setEdit(null)
+  if (!sameLabels(previousLabels, liveLabels)) {
+    setPreviousLabels(liveLabels)
+    if (edit !== null && includesEdit(edit.from, labelsOf(edit.pairs), liveLabels)) setEdit(null)
   }
   return {
-    pairs: edit?.pairs ?? pairsOf(live),
-    from: edit?.from ?? live,
+    pairs: edit?.pairs ?? pairsOf(liveLabels),
+    from: edit?.from ?? liveLabels,
     edited: edit !== null,
-    change: (pairs) => setEdit({ pairs, from: edit?.from ?? live }),
+    change: (pairs) => setEdit({ pairs, from: edit?.from ?? liveLabels }),
     discard: () => setEdit(null),
   }
 }

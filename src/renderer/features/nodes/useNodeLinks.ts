@@ -3,7 +3,7 @@ import { useCallback, useMemo } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 
 export interface NodeLinks {
   /** Keyed by node id. Null while loading. */
@@ -13,7 +13,7 @@ export interface NodeLinks {
 
 export function useNodeLinks(connectionId: string): NodeLinks {
   const client = useClient()
-  const { value, error } = useLatest(
+  const { value, error } = useLatestStreamItem(
     useCallback(
       (signal: AbortSignal) => client.nodes.watchLinks({ connectionId }, { signal }),
       [client, connectionId],

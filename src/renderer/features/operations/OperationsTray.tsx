@@ -16,7 +16,7 @@ import { wasInterrupted } from './retryAction.ts'
 import { OperationList } from './OperationList.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
 import {
-  selectForStrip,
+  selectTrayOperations,
   operationStatus,
   formatCurrentStep,
   getDeployedUrl,
@@ -33,7 +33,7 @@ export function OperationsTray() {
 function Tray({ operations }: { readonly operations: readonly Operation[] }) {
   const [isOpen, { toggle, open, close }] = useDisclosure(false)
   const now = useNow()
-  const strip = selectForStrip(operations, now)
+  const strip = selectTrayOperations(operations, now)
   const finished = operations.filter((each) => each.state !== 'running').length
   return (
     <section className={classes.tray} aria-label="Operations">

@@ -1,13 +1,18 @@
 import { expect, test } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { selectForStrip, operationStatus, formatCurrentStep, getElapsedSeconds } from './operationStatus.ts'
+import {
+  selectTrayOperations,
+  operationStatus,
+  formatCurrentStep,
+  getElapsedSeconds,
+} from './operationStatus.ts'
 
 const now = Date.parse('2026-01-01T12:00:00.000Z')
 const ago = (seconds: number) => new Date(now - seconds * 1000).toISOString()
 const operation = (id: string, overrides: Partial<Operation>): Operation =>
   sampleOperation({ id, startedAt: ago(60), ...overrides })
-const ids = (operations: readonly Operation[]) => selectForStrip(operations, now).map((each) => each.id)
+const ids = (operations: readonly Operation[]) => selectTrayOperations(operations, now).map((each) => each.id)
 
 test('shows running operations, oldest first', () => {
   expect(ids([operation('new', { startedAt: ago(1) }), operation('old', {})])).toEqual(['old', 'new'])

@@ -39,12 +39,12 @@ export const needsAttention = (operation: Pick<Operation, 'state' | 'error'>): b
   ['failed', 'paused', 'rolledBack'].includes(operation.state) || wasInterrupted(operation)
 
 /** Operations that are running, just finished or need attention. Oldest first, so that items do not jump. */
-export function selectForStrip(operations: readonly Operation[], now: number): readonly Operation[] {
+export function selectTrayOperations(operations: readonly Operation[], now: number): readonly Operation[] {
   const latest = operations.reduce<string>(
     (last, { endedAt }) => ((endedAt ?? '') > last ? (endedAt ?? '') : last),
     '',
   )
-  const shownFor = (operation: Operation): number =>
+  const getVisibleMs = (operation: Operation): number =>
     operation.endedAt === latest && (operation.undo !== null || getDeployedUrl(operation) !== null)
       ? ACTIONABLE_VISIBLE_MS
       : SUCCESS_VISIBLE_MS
@@ -53,18 +53,18 @@ export function selectForStrip(operations: readonly Operation[], now: number): r
       (operation) =>
         operation.state === 'running' ||
         needsAttention(operation) ||
-        (operation.endedAt !== null && now - Date.parse(operation.endedAt) < shownFor(operation)),
+        (operation.endedAt !== null && now - Date.parse(operation.endedAt) < getVisibleMs(operation)),
     )
     .sort((a, b) => (a.startedAt < b.startedAt ? -1 : 1))
 }
 
 /** As in `step 2 of 5`. Null if there is only one step, or if a task count is shown instead. */
 export function formatCurrentStep({ state, steps, progress }: Operation): string | null {
-  const at = steps.findIndex((step) => step.state === 'running')
-  const isCounted = progress !== null && progress.total > 0
-  return state !== 'running' || at < 0 || steps.length < 2 || isCounted
+  const stepIndex = steps.findIndex((step) => step.state === 'running')
+  const hasTaskCount = progress !== null && progress.total > 0
+  return state !== 'running' || stepIndex < 0 || steps.length < 2 || hasTaskCount
     ? null
-    : `step ${at + 1} of ${steps.length}`
+    : `step ${stepIndex + 1} of ${steps.length}`
 }
 
 export const getElapsedSeconds = (operation: Operation, now: number): number =>

@@ -31,13 +31,15 @@ const isSample = ({ name, image }: Service): boolean => name === 'hello' && /^ng
 /** Shown until the cluster has a service other than the sample. */
 export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, synced } = state
-  const [first] = services
+  const [firstService] = services
   if (connection.stacks !== undefined) return null
-  if (!synced || services.length > 1 || (first !== undefined && !isSample(first))) return null
+  if (!synced || services.length > 1 || (firstService !== undefined && !isSample(firstService))) return null
   return (
     <Panel
       title={
-        first === undefined ? 'The swarm is ready. What do you want to run?' : 'What do you want to run next?'
+        firstService === undefined
+          ? 'The swarm is ready. What do you want to run?'
+          : 'What do you want to run next?'
       }
       flush
     >
@@ -52,12 +54,12 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
             New app
           </Button>
         </Step>
-        {first === undefined ? (
+        {firstService === undefined ? (
           <Step title="Try a service" sentence="A small web server on port 8080, to see that it works.">
             <ActionButton action={createSample}>Create hello…</ActionButton>
           </Step>
         ) : (
-          <SampleStep service={first} state={state} />
+          <SampleStep service={firstService} state={state} />
         )}
       </ul>
     </Panel>
@@ -66,20 +68,20 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
 
 function SampleStep({ service, state }: { readonly service: Service; readonly state: ClusterSnapshot }) {
   const [port] = service.ports
-  const at = port === undefined ? null : portAddress(port, state.nodes)
+  const endpoint = port === undefined ? null : portAddress(port, state.nodes)
   const { status, word } = serviceStatus(service)
   return (
     <Step title={service.name} sentence={<StatusLabel status={status}>{word}</StatusLabel>}>
-      {at !== null && (
+      {endpoint !== null && (
         <Button
           variant="default"
           component="a"
-          href={at.url}
+          href={endpoint.url}
           target="_blank"
           rel="noreferrer"
           rightSection={<IconExternalLink size={14} stroke={1.6} aria-hidden />}
         >
-          Open {at.node}:{port?.published}
+          Open {endpoint.node}:{port?.published}
         </Button>
       )}
       <ActionButton action={{ kind: 'service.remove', service: service.name }}>Remove…</ActionButton>

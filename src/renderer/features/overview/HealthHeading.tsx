@@ -6,11 +6,11 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'
 import { healthSentence, reasonAddress, type SentencePart } from './healthSentence.ts'
 import classes from './Overview.module.css'
-import { useHeldHealth } from './useHeldHealth.ts'
+import { useThrottledHealth } from './useThrottledHealth.ts'
 
 export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, live, asOf } = state
-  const health = useHeldHealth(state.health)
+  const health = useThrottledHealth(state.health)
   if (health === null) return <h1 className={classes.sentence}>{connection.name}</h1>
   const segments = healthSentence(health, services, connection.stacks === undefined ? '' : ' of your stacks')
   return (

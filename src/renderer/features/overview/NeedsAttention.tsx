@@ -23,31 +23,31 @@ const idOf = ({ kind, link, subject }: HealthReason): string => `${kind} ${link?
 export function NeedsAttention({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, health } = state
   const reasons = health?.reasons ?? []
-  const { items: all, handlers } = useStableList([...reasons, ...(health?.ongoing ?? [])], idOf)
+  const { items: findings, handlers } = useStableList([...reasons, ...(health?.ongoing ?? [])], idOf)
   const [isExpanded, { toggle }] = useDisclosure(false)
   return (
     <Panel
       title="Needs attention"
-      count={reasons.length === 0 ? undefined : all.length}
+      count={reasons.length === 0 ? undefined : findings.length}
       action={<Link to={address.services(connection.id)}>All services</Link>}
       flush
     >
-      {reasons.length === 0 && !all.some(({ kind }) => kind === 'notBackedUp') && (
+      {reasons.length === 0 && !findings.some(({ kind }) => kind === 'notBackedUp') && (
         <div className={classes.calm}>
           <StatusLabel status="ok">No problems found.</StatusLabel>
         </div>
       )}
-      {all.length > 0 && (
+      {findings.length > 0 && (
         <ul className={classes.list} {...handlers}>
-          {(isExpanded ? all : all.slice(0, MAX_ROWS)).map((finding) => (
+          {(isExpanded ? findings : findings.slice(0, MAX_ROWS)).map((finding) => (
             <Item key={idOf(finding)} finding={finding} state={state} />
           ))}
         </ul>
       )}
-      {all.length > MAX_ROWS && (
+      {findings.length > MAX_ROWS && (
         <div className={classes.rest}>
           <Button size="xs" variant="subtle" aria-expanded={isExpanded} onClick={toggle}>
-            {isExpanded ? 'Show fewer' : `Show ${all.length - MAX_ROWS} more`}
+            {isExpanded ? 'Show fewer' : `Show ${findings.length - MAX_ROWS} more`}
           </Button>
         </div>
       )}
@@ -64,15 +64,15 @@ function Item({ finding, state }: ItemProps) {
   const { text, because, remedy, action, link } = finding
   const tone = toneOf(finding)
   const service = link?.kind === 'service' ? state.servicesById.get(link.id) : undefined
-  const isNamed = link !== null && text.startsWith(link.name)
+  const startsWithName = link !== null && text.startsWith(link.name)
   const details = [because, remedy].filter((each) => each !== null)
   return (
     <li className={classes.item}>
       <StatusGlyph status={tone} size={15} />
       <div className={classes.itemWords}>
         <div className={classes.itemTitle} title={text}>
-          {isNamed && <b>{link.name}</b>}
-          {isNamed ? text.slice(link.name.length) : capitalize(text)}
+          {startsWithName && <b>{link.name}</b>}
+          {startsWithName ? text.slice(link.name.length) : capitalize(text)}
         </div>
         {details.length > 0 && (
           <div className={classes.itemWhy} title={details.join('\n')}>

@@ -8,7 +8,7 @@ import { useConnectionId } from '../../api/cluster.ts'
 import { QuorumDiagram } from '../../ui/QuorumDiagram.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { describeQuorum } from './describeQuorum.ts'
-import { stripCommonPrefix } from './shortNames.ts'
+import { stripCommonPrefix } from './shortHostnames.ts'
 import classes from './Overview.module.css'
 
 export interface QuorumTileProps {

@@ -22,9 +22,9 @@ const MAX_ROWS = 5
 export function SinglePointsOfFailure({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services } = state
   const points = useQuery(singlePointsQuery(useClient(), connection.id, services.length))
-  const [all, setAll] = useState(false)
-  const rows = toSinglePointRows(points.data ?? [], all)
-  const visible = all ? rows : rows.slice(0, MAX_ROWS)
+  const [showAll, setShowAll] = useState(false)
+  const rows = toSinglePointRows(points.data ?? [], showAll)
+  const visible = showAll ? rows : rows.slice(0, MAX_ROWS)
   const count = points.data?.length ?? 0
   return (
     <Panel title="Single points of failure" count={count === 0 ? undefined : count} flush>
@@ -57,16 +57,16 @@ export function SinglePointsOfFailure({ state }: { readonly state: ClusterSnapsh
           ))}
         </ul>
       )}
-      {count > visible.length && !all && (
+      {count > visible.length && !showAll && (
         <div className={failure.rest}>
-          <Button size="xs" variant="subtle" onClick={() => setAll(true)}>
+          <Button size="xs" variant="subtle" onClick={() => setShowAll(true)}>
             Show all {count}
           </Button>
         </div>
       )}
-      {all && (
+      {showAll && (
         <div className={failure.rest}>
-          <Button size="xs" variant="subtle" onClick={() => setAll(false)}>
+          <Button size="xs" variant="subtle" onClick={() => setShowAll(false)}>
             Show fewer
           </Button>
         </div>

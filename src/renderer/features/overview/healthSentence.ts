@@ -71,9 +71,11 @@ export function healthSentence(
 
 /** Alternates between kinds of problems, so that many crashing services do not crowd out a node that is down. */
 function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
-  const turns = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
-  const turnOf = new Map(turns.flatMap((same) => same.map((reason, turn) => [reason, turn] as const)))
-  return reasons.toSorted((a, b) => (turnOf.get(a) ?? 0) - (turnOf.get(b) ?? 0))
+  const groups = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
+  const indexInGroup = new Map(
+    groups.flatMap((group) => group.map((reason, index) => [reason, index] as const)),
+  )
+  return reasons.toSorted((a, b) => (indexInGroup.get(a) ?? 0) - (indexInGroup.get(b) ?? 0))
 }
 
 /** Returns the URL of the page that has details about a health problem. */
@@ -182,9 +184,9 @@ function causeOf({ kind, because }: HealthReason): string {
   )
   if (clause === '') return ''
   // A problem during an update is not the cause of the update, so "because" would be wrong.
-  const isAside =
+  const isParenthetical =
     kind === 'serviceUpdating' || kind === 'rolledBack' || kind === 'crashLooping' || kind === 'networkBroken'
-  return isAside ? ` (${clause})` : ` because ${clause}`
+  return isParenthetical ? ` (${clause})` : ` because ${clause}`
 }
 
 /** The first clause of a cause, for use after "because". The service list shows the full text. */

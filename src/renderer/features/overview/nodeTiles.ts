@@ -1,9 +1,9 @@
 // Selects and orders the nodes and tasks for the node map.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ClusterObjects } from '../../api/applyChanges.ts'
-import { currentTasks } from '../../ui/phases.ts'
+import { currentTasks } from '../../ui/taskPhases.ts'
 import { nodeStatus, type LabeledStatus } from '../../ui/status.ts'
 
 export interface NodeTileData {

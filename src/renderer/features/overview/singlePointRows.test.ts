@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SinglePoint } from '../../../shared/model/failure.ts'
+import type { SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import { toSinglePointRows } from './singlePointRows.ts'
 
 const point = (name: string, kind: 'oneReplica' | 'volume', remedy: string): SinglePoint => ({

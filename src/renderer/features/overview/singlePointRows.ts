@@ -1,5 +1,5 @@
 // Rows for the single points of failure. Services that only lack a second replica share one row.
-import type { FailureCause, SinglePoint } from '../../../shared/model/failure.ts'
+import type { FailureCause, SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 

@@ -87,7 +87,7 @@ export function paletteEntries(
   connections: readonly Connection[],
   query: string,
   at: string | null,
-  others: ExtraObjectNames = { secrets: [], configs: [], volumes: [] },
+  extraNames: ExtraObjectNames = { secrets: [], configs: [], volumes: [] },
 ): readonly PaletteEntry[] {
   const words = query.toLowerCase().split(/\s+/).filter(Boolean)
   const ordered = states.toSorted((a, b) => Number(a.connection.id !== at) - Number(b.connection.id !== at))
@@ -117,7 +117,7 @@ export function paletteEntries(
       addActionEntries(state, words, addEntryFor(state))
       addObjectEntries(state, (items) => findMatches(items, words), words, addEntryFor(state))
     }
-    if (current !== undefined) addExtraObjectEntries(current.connection, others, words, offer)
+    if (current !== undefined) addExtraObjectEntries(current.connection, extraNames, words, offer)
     const found = findMatches(staticEntries, words)
     for (const { item, distance } of found.length === 0 ? findFuzzyMatches(staticEntries, words) : found)
       offer(item.entry, distance)
@@ -212,8 +212,8 @@ function addObjectEntries(
   ): void => {
     for (const { item, distance } of found) {
       const { value, label, name, traits } = item
-      const isNamed = words.every((word) => name.includes(word))
-      const matchedTrait = isNamed
+      const matchesName = words.every((word) => name.includes(word))
+      const matchedTrait = matchesName
         ? undefined
         : traits.find((trait) => words.every((word) => trait.toLowerCase().includes(word)))
       const note = matchedTrait === undefined ? connection.name : `${matchedTrait} · ${connection.name}`
@@ -247,11 +247,11 @@ function findTaskCandidates(
   { services, tasksByService }: PaletteClusterState,
   words: readonly string[],
 ): readonly SearchItem<{ readonly service: string; readonly task: string }>[] {
-  const numbered = words.find((word) => /\.\d*$/.test(word))?.replace(/\.\d*$/, '')
+  const serviceNamePart = words.find((word) => /\.\d*$/.test(word))?.replace(/\.\d*$/, '')
   const ids = words.filter((word) => /^[a-z0-9]{8,}$/.test(word))
-  if (numbered === undefined && ids.length === 0) return []
+  if (serviceNamePart === undefined && ids.length === 0) return []
   return services.flatMap((service) => {
-    const isMatch = numbered !== undefined && service.name.toLowerCase().includes(numbered)
+    const isMatch = serviceNamePart !== undefined && service.name.toLowerCase().includes(serviceNamePart)
     if (!isMatch && ids.length === 0) return []
     return (tasksByService.get(service.id) ?? []).flatMap((task) =>
       task.phase === 'running' && (isMatch || ids.some((id) => task.id.startsWith(id)))
@@ -304,8 +304,8 @@ function matchVerb(words: readonly string[], label: string, keywords = ''): Verb
   const [first = '', ...rest] = words
   const distance = first.length < 2 || stopWords.has(first) ? 9 : distanceOf(first)
   if (distance < 9) {
-    const taken = rest.findIndex((word) => !stopWords.has(word) && distanceOf(word) === 9)
-    const left = taken === -1 ? [] : rest.slice(taken)
+    const targetIndex = rest.findIndex((word) => !stopWords.has(word) && distanceOf(word) === 9)
+    const left = targetIndex === -1 ? [] : rest.slice(targetIndex)
     return { rest: left.filter((word) => !stopWords.has(word)), distance }
   }
   // The verb can also come last, as in `web restart`.
@@ -415,12 +415,14 @@ function addActionEntries(state: PaletteClusterState, words: readonly string[], 
     if (offer.on === 'cluster') {
       if (names.length === 0) act('', offer.toAction(null, context))
     } else if (offer.on === 'service') {
-      const fits = ({ value }: SearchItem<Service>): boolean => offer.toAction(value, context) !== null
-      for (const { item } of findMatches(serviceNames(services), names, fits).filter(isNameMatch))
+      const isApplicable = ({ value }: SearchItem<Service>): boolean =>
+        offer.toAction(value, context) !== null
+      for (const { item } of findMatches(serviceNames(services), names, isApplicable).filter(isNameMatch))
         act(` ${item.label}`, offer.toAction(item.value, context), actionKeys[offer.label])
     } else {
-      const fits = ({ value }: SearchItem<SwarmNode>): boolean => offer.toAction(value, context) !== null
-      for (const { item } of findMatches(nodeNames(nodes), names, fits).filter(isNameMatch))
+      const isApplicable = ({ value }: SearchItem<SwarmNode>): boolean =>
+        offer.toAction(value, context) !== null
+      for (const { item } of findMatches(nodeNames(nodes), names, isApplicable).filter(isNameMatch))
         act(` ${item.label}`, offer.toAction(item.value, context))
     }
   }
@@ -453,12 +455,12 @@ function addTerminalEntries(
   const isRunning = ({ phase }: { readonly phase: string }): boolean => phase === 'running'
   for (const { item } of findMatches(nodeNames(nodes), words).filter(isNameMatch))
     add(`Terminal on ${item.label}`, connection.name, { kind: 'node', id: item.value.id })
-  const ofServices = findMatches(
+  const matchingServices = findMatches(
     serviceNames(services),
     words.map((word) => word.replace(/\.\d*$/, '')),
     ({ value }) => tasksByService.get(value.id)?.some(isRunning) === true,
   )
-  const tasks = ofServices
+  const tasks = matchingServices
     .filter(isNameMatch)
     .flatMap(({ item }) => (tasksByService.get(item.value.id) ?? []).filter(isRunning))
   for (const { item } of findMatches(
@@ -492,7 +494,7 @@ const clusterEntry = ({ id, name, demo, address: at }: Connection): StaticEntry 
 function pageEntries({ id, name: note, readOnly }: Connection): readonly StaticEntry[] {
   const pageEntry = (label: string, to: string, keywords = ''): StaticEntry =>
     toStaticEntry({ id: `place ${to}`, group: 'Pages', label, note, effect: { kind: 'open', to } }, keywords)
-  const creation = (label: string, to: string, keywords: string): StaticEntry =>
+  const createEntry = (label: string, to: string, keywords: string): StaticEntry =>
     toStaticEntry(
       { id: `create ${to}`, group: actionsGroup, label, note, effect: { kind: 'open', to } },
       keywords,
@@ -511,10 +513,10 @@ function pageEntries({ id, name: note, readOnly }: Connection): readonly StaticE
             },
             'machines nodes join server worker manager scale out new',
           ),
-          creation('Create a service', address.newService(id), 'new run add'),
-          creation('Deploy a stack', address.newStack(id), 'compose file yaml new create add template'),
-          creation('New app', address.newApp(id), 'create add git repository'),
-          creation('New volume', address.newVolume(id), 'create add nfs cifs share'),
+          createEntry('Create a service', address.newService(id), 'new run add'),
+          createEntry('Deploy a stack', address.newStack(id), 'compose file yaml new create add template'),
+          createEntry('New app', address.newApp(id), 'create add git repository'),
+          createEntry('New volume', address.newVolume(id), 'create add nfs cifs share'),
         ]),
     ...pageButtons
       .filter(({ allowedReadOnly }) => allowedReadOnly === true || !readOnly)

@@ -12,7 +12,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../ui/form/DialogForm.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { validate, atFields } from '../../ui/form/validation.ts'
+import { validate, mapErrorToFields } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { roleDescriptions, stackOperatorDescription, formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
@@ -53,7 +53,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
     initial: INITIAL_VALUES,
     validate: validateToken,
     quietIfEmpty: ['name'],
-    toFieldErrors: atFields('name'),
+    toFieldErrors: mapErrorToFields('name'),
   })
   const selectedRole = form.values.role
   const stacks = selectedRole === 'admin' ? [] : form.values.stacks

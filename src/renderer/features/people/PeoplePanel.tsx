@@ -163,7 +163,7 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
     const cluster = list?.find(({ connection }) => connection.id === rule.connectionId)?.connection.name
     return cluster === undefined ? `“${rule.name}”` : `“${rule.name}” on ${cluster}`
   }
-  const last = useQuery(auditQuery(client, null, 2000)).data?.find(({ who }) => who === name)
+  const lastAuditEntry = useQuery(auditQuery(client, null, 2000)).data?.find(({ who }) => who === name)
   return (
     <ConfirmForm
       consequences={[
@@ -192,10 +192,11 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
           <>
             Last used <RelativeTime at={lastUsedAt} suffix="ago" />
             {lastUsedFrom !== '' && `, ${lastUsedFrom}`}.
-            {last !== undefined && (
+            {lastAuditEntry !== undefined && (
               <>
                 {' '}
-                Its last change was <RelativeTime at={last.at} suffix="ago" />, to {last.target}: {last.text}.
+                Its last change was <RelativeTime at={lastAuditEntry.at} suffix="ago" />, to{' '}
+                {lastAuditEntry.target}: {lastAuditEntry.text}.
               </>
             )}
           </>

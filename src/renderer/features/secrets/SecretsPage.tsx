@@ -12,7 +12,7 @@ import { useBlocked } from '../actions/useBlocked.ts'
 import { addressOf, objectColumns } from './objectColumns.tsx'
 import { isUsed, objectRows, toRemoveAction, getRemoveDisabledReason, type ObjectRow } from './objectRows.ts'
 import { openCreate } from './openDialogs.tsx'
-import { useObjects } from './useObjects.ts'
+import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
 
 const idOf = ({ object }: ObjectRow): string => `${object.kind}:${object.id}`
 const nameOf = ({ object }: ObjectRow): string => object.name
@@ -51,7 +51,7 @@ const noRows: readonly ObjectRow[] = []
 
 export function SecretsPage() {
   const { connection } = useCluster()
-  const { objects, error } = useObjects(connection.id)
+  const { objects, error } = useSecretsAndConfigs(connection.id)
   const rows = useMemo(() => (objects === null ? noRows : objectRows(objects)), [objects])
   const columns = useMemo(() => objectColumns(connection.id), [connection.id])
   if (objects === null && error !== null) {

@@ -10,7 +10,7 @@ import {
 } from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
-import { ObjectVersions } from './ObjectPage.tsx'
+import { ObjectVersions } from './SecretOrConfigPage.tsx'
 import { openCreate } from './openDialogs.tsx'
 
 const secret = (name: string, ...services: string[]): SwarmObject => ({

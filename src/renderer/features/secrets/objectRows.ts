@@ -11,15 +11,15 @@ export interface ObjectRow {
 
 /** Creates one row per secret or config. Objects with the same kind and base name are grouped as versions. */
 export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[] {
-  const families = new Map<string, SwarmObject[]>()
+  const versionGroups = new Map<string, SwarmObject[]>()
   for (const object of objects) {
     const key = `${object.kind} ${object.base}`
-    families.set(key, [...(families.get(key) ?? []), object])
+    versionGroups.set(key, [...(versionGroups.get(key) ?? []), object])
   }
-  for (const family of families.values()) family.sort(byVersion)
+  for (const versionGroup of versionGroups.values()) versionGroup.sort(byVersion)
   return objects.map((object) => ({
     object,
-    versions: families.get(`${object.kind} ${object.base}`) ?? [object],
+    versions: versionGroups.get(`${object.kind} ${object.base}`) ?? [object],
   }))
 }
 

@@ -5,17 +5,20 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
-import { CreateObjectDialog, type CreateObjectDialogProps } from './CreateObjectDialog.tsx'
+import {
+  CreateSecretOrConfigDialog,
+  type CreateSecretOrConfigDialogProps,
+} from './CreateSecretOrConfigDialog.tsx'
 import { ValueField } from './ValueField.tsx'
 import { emptyValue, parseValue, type ValueForm } from './valueForm.ts'
 
 export const openCreate = (
   connectionId: string,
   kind: ObjectKind,
-  options: Pick<CreateObjectDialogProps, 'name' | 'onCreated'> = {},
+  options: Pick<CreateSecretOrConfigDialogProps, 'name' | 'onCreated'> = {},
 ): void =>
   openDialog(`Create ${kind}`, (control) => (
-    <CreateObjectDialog connectionId={connectionId} kind={kind} control={control} {...options} />
+    <CreateSecretOrConfigDialog connectionId={connectionId} kind={kind} control={control} {...options} />
   ))
 
 export const openRotate = (

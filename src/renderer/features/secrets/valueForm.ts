@@ -83,13 +83,13 @@ export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
  * Multiline values, such as private keys, need their final line break and are not trimmed.
  */
 export function trimTrailingNewline({ source, text, file }: ValueForm): Partial<ValueForm> | null {
-  const single = /^[^\r\n]+(?=\r?\n$)/
+  const singleLinePattern = /^[^\r\n]+(?=\r?\n$)/
   if (source === 'text') {
-    const [line] = single.exec(text) ?? []
+    const [line] = singleLinePattern.exec(text) ?? []
     return line === undefined ? null : { text: line }
   }
   if (source !== 'file' || file === null || file.bytes > 4096) return null
-  const [line] = single.exec(atob(file.base64)) ?? []
+  const [line] = singleLinePattern.exec(atob(file.base64)) ?? []
   return line === undefined ? null : { file: { ...file, bytes: line.length, base64: btoa(line) } }
 }
 

@@ -6,7 +6,7 @@ import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
-import classes from './ServiceReason.module.css'
+import classes from './ServiceDiagnosis.module.css'
 
 /** Only the nodes with the fewest failed rules are listed. */
 const MAX_ROWS = 12

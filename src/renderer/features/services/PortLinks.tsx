@@ -20,12 +20,12 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
   const { endpoint } = connection
   // Offer SSH port forwarding for nodes behind a jump host, which the browser usually cannot reach.
-  const offersForward = useBlocked() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
+  const canForwardPort = useBlocked() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
-    const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
+    const runningNodeIds = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     // The demo's addresses are fictional, so they get no links.
-    const at = (port: PublishedPort) => (connection.demo ? null : portAddress(port, nodes, runsOn))
+    const at = (port: PublishedPort) => (connection.demo ? null : portAddress(port, nodes, runningNodeIds))
     return service.ports.map((port) => ({ service, running, port, at: at(port) }))
   })
   return (
@@ -42,7 +42,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
                 {at.node}:{port.published}
               </a>{' '}
               to {port.target}/{port.protocol}, {port.mode}
-              {offersForward && running.length > 0 && (
+              {canForwardPort && running.length > 0 && (
                 <>
                   {', '}
                   <Anchor

@@ -6,7 +6,7 @@ import { formatPlural } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { PortLinks } from './PortLinks.tsx'
-import { Restarts } from './Restarts.tsx'
+import { RestartCount } from './RestartCount.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { describeMode } from './serviceHelpers.ts'
 
@@ -27,7 +27,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
           : [
               {
                 label: 'Restarts',
-                value: <Restarts count={service.restarts} isAtLeast={service.restartsAtLeast} />,
+                value: <RestartCount count={service.restarts} isAtLeast={service.restartsAtLeast} />,
               },
             ]),
         { label: 'Image', value: <ImageName image={service.image} /> },

@@ -47,8 +47,8 @@ export interface ServiceHeaderProps {
 }
 
 export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
-  const press = useServiceKeys()
-  usePageKeys(['l', 's', 't', 'r', 'e'], (key) => press(key, service))
+  const handleKey = useServiceKeys()
+  usePageKeys(['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
   const { status, word } = serviceStatus(service)
   // When the current status began, if known.
   const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)

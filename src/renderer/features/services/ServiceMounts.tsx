@@ -6,7 +6,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { MountDialog } from '../storage/MountDialog.tsx'
-import { serviceSpecRecord } from './serviceSpecRecord.ts'
+import { serviceSpecRecord } from './serviceSpecSchema.ts'
 import classes from './ServicePage.module.css'
 
 export interface ServiceMountsProps {

@@ -16,7 +16,7 @@ import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { ServiceFacts } from './ServiceFacts.tsx'
 import { ServiceHeader } from './ServiceHeader.tsx'
 import { ServiceLogs } from './ServiceLogs.tsx'
-import { ServiceReason } from './ServiceReason.tsx'
+import { ServiceDiagnosis } from './ServiceDiagnosis.tsx'
 import { ServiceSettings } from './ServiceSettings.tsx'
 import { ServiceSpec } from './ServiceSpec.tsx'
 import { findReplacedTasks } from './taskOrder.ts'
@@ -48,7 +48,7 @@ function Detail({ service, connectionId }: DetailProps) {
   const tab: Tab = tabs.find((each) => each === params['tab']) ?? 'tasks'
   const [showStopped, setShowStopped] = useState(false)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
-  const shownTasks =
+  const visibleTaskCount =
     tasks === null ? null : showStopped ? tasks.length : tasks.length - findReplacedTasks(tasks).size
   const tabHref = (name: string) =>
     address.service(connectionId, service.name, name === 'tasks' ? undefined : name)
@@ -57,7 +57,7 @@ function Detail({ service, connectionId }: DetailProps) {
       <ServiceFacts service={service} connectionId={connectionId} />
       <FindingNotice kind="dataLeft" id={service.id} />
       {service.ports.some(({ mode }) => mode === 'ingress') && <FindingNotice kind="meshMissing" id={null} />}
-      <ServiceReason
+      <ServiceDiagnosis
         key={tab === 'tasks' ? 'whole' : 'folded'}
         service={service}
         tasks={tasks}
@@ -70,7 +70,7 @@ function Detail({ service, connectionId }: DetailProps) {
           {
             id: 'tasks',
             label: 'Tasks',
-            count: shownTasks,
+            count: visibleTaskCount,
             command: shellLine(['docker', 'service', 'ps', service.name, '--no-trunc']),
             tools: <StoppedTasksToggle checked={showStopped} onChange={setShowStopped} />,
             content: (

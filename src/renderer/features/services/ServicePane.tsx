@@ -9,7 +9,7 @@ import type { PaneProps } from '../../ui/table/DataTable.tsx'
 import { PaneFrame, PaneList } from '../../ui/table/PaneFrame.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { ServiceFacts } from './ServiceFacts.tsx'
-import { ServiceReason } from './ServiceReason.tsx'
+import { ServiceDiagnosis } from './ServiceDiagnosis.tsx'
 import { findReplacedTasks } from './taskOrder.ts'
 import { TaskTable } from './TaskTable.tsx'
 import { useServiceTasks } from './useServiceTasks.ts'
@@ -18,7 +18,7 @@ import classes from './ServicesPage.module.css'
 export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Service>) {
   const connectionId = useConnectionId()
   const { tasks, error } = useServiceTasks(connectionId, service.id)
-  const shown = tasks === null ? service.running : tasks.length - findReplacedTasks(tasks).size
+  const visibleTaskCount = tasks === null ? service.running : tasks.length - findReplacedTasks(tasks).size
   return (
     <PaneFrame
       label={`Details of ${service.name}`}
@@ -29,10 +29,10 @@ export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Servi
       onClose={onClose}
     >
       <ServiceFacts service={service} connectionId={connectionId} />
-      <ServiceReason service={service} tasks={tasks} />
+      <ServiceDiagnosis service={service} tasks={tasks} />
       <div className={classes.panels}>
-        <PaneList rows={shown}>
-          <Panel title="Tasks" count={shown} flush grow>
+        <PaneList rows={visibleTaskCount}>
+          <Panel title="Tasks" count={visibleTaskCount} flush grow>
             {error === null ? (
               <TaskTable label={`Tasks of ${service.name}`} tasks={tasks} showStopped={false} of="service" />
             ) : (

@@ -24,7 +24,7 @@ const bulkActions = (services: readonly Service[]) => <ServiceBulkActions servic
 
 export function ServicesPage() {
   const { connection, services, tasksByService, nodesById } = useCluster()
-  const settled = useThrottledMetrics()
+  const metrics = useThrottledMetrics()
   const act = useActionDialog()
   const isReadOnly = useBlocked() !== null
   const columns = useMemo(
@@ -32,10 +32,10 @@ export function ServicesPage() {
       serviceColumns(
         connection.id,
         true,
-        settled,
+        metrics,
         isReadOnly ? undefined : (service) => act(toScaleAction(service)),
       ),
-    [connection.id, settled, isReadOnly, act],
+    [connection.id, metrics, isReadOnly, act],
   )
   const facets = useMemo(() => serviceFacets({ tasksByService, nodesById }), [tasksByService, nodesById])
   const onLetter = useServiceKeys()

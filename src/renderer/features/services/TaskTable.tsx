@@ -22,22 +22,32 @@ export interface TaskTableProps {
 const idOf = (task: Task): string => task.id
 const nameOf = (task: Task): string => task.name
 const byState = { column: 'state', descending: false } as const
-const none: readonly Task[] = []
+const noTasks: readonly Task[] = []
 const defaultEmptyText = ['No tasks', 'No tasks are currently running.'] as const
 
 export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEmptyText }: TaskTableProps) {
   const { connection, nodesById, servicesById } = useCluster()
-  const past = useMemo(() => findReplacedTasks(tasks ?? none), [tasks])
+  const replacedTaskIds = useMemo(() => findReplacedTasks(tasks ?? noTasks), [tasks])
   const rows = useMemo(
-    () => (showStopped ? (tasks ?? none) : (tasks ?? none).filter((task) => !past.has(task.id))),
-    [tasks, past, showStopped],
+    () =>
+      showStopped ? (tasks ?? noTasks) : (tasks ?? noTasks).filter((task) => !replacedTaskIds.has(task.id)),
+    [tasks, replacedTaskIds, showStopped],
   )
   const id = tasks?.[0]?.[of === 'service' ? 'serviceId' : 'nodeId'] ?? null
   const tasksOf = useMemo(() => (id === null ? null : { kind: of, id }), [of, id])
-  const settled = useThrottledMetrics(tasksOf)
+  const metrics = useThrottledMetrics(tasksOf)
   const columns = useMemo(
-    () => taskColumns({ connectionId: connection.id, nodesById, servicesById, past, of, settled, tasksOf }),
-    [connection.id, nodesById, servicesById, past, of, settled, tasksOf],
+    () =>
+      taskColumns({
+        connectionId: connection.id,
+        nodesById,
+        servicesById,
+        past: replacedTaskIds,
+        of,
+        settled: metrics,
+        tasksOf,
+      }),
+    [connection.id, nodesById, servicesById, replacedTaskIds, of, metrics, tasksOf],
   )
   return (
     <DataTable
@@ -47,7 +57,7 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
       rowId={idOf}
       rowName={nameOf}
       defaultSort={byState}
-      quiet={(task) => past.has(task.id)}
+      quiet={(task) => replacedTaskIds.has(task.id)}
       loading={tasks === null ? 'Loading tasks' : null}
       empty={
         <EmptyState title={showStopped ? 'No tasks' : emptyText[0]}>

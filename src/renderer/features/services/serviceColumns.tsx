@@ -11,7 +11,7 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column, RowReason } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/metricColumns.tsx'
-import { Restarts } from './Restarts.tsx'
+import { RestartCount } from './RestartCount.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { formatMode, formatPortList, getScaleDisabledReason } from './serviceHelpers.ts'
 import classes from './ServicesPage.module.css'
@@ -40,7 +40,7 @@ const toServiceList = (service: Service): readonly Service[] => [service]
 export function serviceColumns(
   connectionId: string,
   withStack: boolean,
-  settled: ThrottledMetrics,
+  sortMetrics: ThrottledMetrics,
   onScale?: (service: Service) => void,
 ): readonly Column<Service>[] {
   const columns: readonly Column<Service>[] = [
@@ -94,7 +94,7 @@ export function serviceColumns(
           </button>
         ),
     },
-    ...servicesLoadColumns(toServiceList, settled),
+    ...servicesLoadColumns(toServiceList, sortMetrics),
     {
       id: 'restarts',
       label: 'Restarts',
@@ -102,7 +102,7 @@ export function serviceColumns(
       align: 'right',
       sortBy: (service) => service.restarts,
       text: (service) => String(service.restarts),
-      cell: (service) => <Restarts count={service.restarts} isAtLeast={service.restartsAtLeast} />,
+      cell: (service) => <RestartCount count={service.restarts} isAtLeast={service.restartsAtLeast} />,
     },
     {
       id: 'image',

@@ -16,7 +16,7 @@ import typography from '../../ui/typography.module.css'
 import { TaskTerminalButton } from '../terminals/TerminalButton.tsx'
 import { taskLoadColumns } from '../metrics/metricColumns.tsx'
 import { slotKeyOf } from '../tasks/resolveTask.ts'
-import { Restarts } from './Restarts.tsx'
+import { RestartCount } from './RestartCount.tsx'
 import { taskRank } from './taskOrder.ts'
 import { dataReason, taskReason } from './taskReason.ts'
 import classes from './TaskTable.module.css'
@@ -136,7 +136,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       align: 'right',
       priority: 3,
       sortBy: (task) => task.restarts,
-      cell: (task) => <Restarts count={task.restarts} />,
+      cell: (task) => <RestartCount count={task.restarts} />,
     },
     {
       id: 'reason',

@@ -15,8 +15,8 @@ const isStopped = (task: Task): boolean =>
   task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
 
 /** Current tasks come first, ordered by urgency. Replaced tasks follow, newest first. */
-export function taskRank(task: Task, past: ReadonlySet<string>): number {
-  return past.has(task.id) ? 1e14 - Date.parse(task.since) : rank[task.phase]
+export function taskRank(task: Task, replacedTaskIds: ReadonlySet<string>): number {
+  return replacedTaskIds.has(task.id) ? 1e14 - Date.parse(task.since) : rank[task.phase]
 }
 
 /**
@@ -24,15 +24,17 @@ export function taskRank(task: Task, past: ReadonlySet<string>): number {
  * A failed task with no replacement still counts as current, and so does a task whose node is down.
  */
 export function findReplacedTasks(tasks: readonly Task[]): ReadonlySet<string> {
-  const newest = new Map<string, Task>()
+  const newestBySlot = new Map<string, Task>()
   for (const task of tasks) {
     const key = replicaKey(task)
-    const other = newest.get(key)
-    if (other === undefined || isNewer(task, other)) newest.set(key, task)
+    const other = newestBySlot.get(key)
+    if (other === undefined || isNewer(task, other)) newestBySlot.set(key, task)
   }
   return new Set(
     tasks
-      .filter((task) => isStopped(task) && !mayStillRun(task) && newest.get(replicaKey(task))?.id !== task.id)
+      .filter(
+        (task) => isStopped(task) && !mayStillRun(task) && newestBySlot.get(replicaKey(task))?.id !== task.id,
+      )
       .map((task) => task.id),
   )
 }
@@ -53,10 +55,10 @@ export function markDepartedTasksStopped(
   tasks: readonly Task[],
   health: ClusterHealth | null,
 ): readonly Task[] {
-  const departed = findDepartedNodes(health)
-  if (departed.size === 0) return tasks
+  const departedNodeIds = findDepartedNodes(health)
+  if (departedNodeIds.size === 0) return tasks
   return tasks.map((task) =>
-    mayStillRun(task) && departed.has(task.nodeId ?? '') ? { ...task, state: 'shutdown' } : task,
+    mayStillRun(task) && departedNodeIds.has(task.nodeId ?? '') ? { ...task, state: 'shutdown' } : task,
   )
 }
 

@@ -33,16 +33,19 @@ export interface ContainerExit {
 export function useContainerExit(service: Service, tasks: readonly Task[] | null): ContainerExit {
   const client = useClient()
   const connectionId = useConnectionId()
-  const last = (tasks ?? [])
+  const lastFailedTask = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')
     .toSorted((a, b) => b.since.localeCompare(a.since))[0]
-  const isUnhealthy = /unhealthy container/i.test(last?.error ?? '')
-  const isKilled = service.crashLoop !== null && last?.exitCode === 137 && !isUnhealthy
+  const isUnhealthy = /unhealthy container/i.test(lastFailedTask?.error ?? '')
+  const isKilled = service.crashLoop !== null && lastFailedTask?.exitCode === 137 && !isUnhealthy
   const container = useQuery({
-    queryKey: [...keys.connection(connectionId), 'ended', last?.id],
+    queryKey: [...keys.connection(connectionId), 'ended', lastFailedTask?.id],
     queryFn: async ({ signal }) =>
       exitedContainer.parse(
-        await client.tasks.inspect({ connectionId, task: last?.id ?? '', of: 'container' }, { signal }),
+        await client.tasks.inspect(
+          { connectionId, task: lastFailedTask?.id ?? '', of: 'container' },
+          { signal },
+        ),
       ),
     enabled: service.reason !== null && (isKilled || isUnhealthy),
     staleTime: Infinity,
@@ -100,29 +103,29 @@ export function suggestMemoryLimit(
     .filter(({ name }) => name !== '')
     .flatMap(({ values }) => values)
     .reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
-  const isKnown = peak > 1.1 * limit
-  const wanted = isKnown ? peak * 1.25 : limit * 2
-  const step = (wanted < 1024 * MIB ? 64 : 256) * MIB
-  const next = Math.ceil(wanted / step) * step
-  const fitting = nodes.filter(({ free }) => free > next).slice(0, 2)
-  const need = isKnown
+  const isPeakKnown = peak > 1.1 * limit
+  const requiredBytes = isPeakKnown ? peak * 1.25 : limit * 2
+  const step = (requiredBytes < 1024 * MIB ? 64 : 256) * MIB
+  const suggestedLimit = Math.ceil(requiredBytes / step) * step
+  const nodesWithCapacity = nodes.filter(({ free }) => free > suggestedLimit).slice(0, 2)
+  const usageText = isPeakKnown
     ? `A task used up to ${formatBytes(peak)} in the last 30 days.`
     : 'Its actual requirement is unknown, because it has not run with a higher limit.'
   const free =
     nodes.length === 0
       ? ''
-      : fitting.length === 0
+      : nodesWithCapacity.length === 0
         ? ' No node has that much free memory.'
-        : ` ${formatList(fitting.map((each) => `${each.name} (${formatBytes(each.free)} free)`))} ${fitting.length === 1 ? 'has' : 'have'} enough memory.`
+        : ` ${formatList(nodesWithCapacity.map((each) => `${each.name} (${formatBytes(each.free)} free)`))} ${nodesWithCapacity.length === 1 ? 'has' : 'have'} enough memory.`
   return {
-    title: `Raise its memory limit to ${formatBytes(next)}`,
-    detail: `${need}${free}`,
+    title: `Raise its memory limit to ${formatBytes(suggestedLimit)}`,
+    detail: `${usageText}${free}`,
     button: {
       label: 'Raise limit…',
       does: {
         kind: 'service.edit',
         service,
-        changes: [{ field: 'limits.memoryBytes', from: limit, to: next }],
+        changes: [{ field: 'limits.memoryBytes', from: limit, to: suggestedLimit }],
       },
     },
   }

@@ -23,7 +23,7 @@ import typography from '../../ui/typography.module.css'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import classes from './SettingsPage.module.css'
 
-const noCluster = 'Connect to a cluster first, so that it can verify the credentials'
+const NO_CLUSTER_MESSAGE = 'Connect to a cluster first, so that it can verify the credentials'
 
 export function RegistriesPanel() {
   const client = useClient()
@@ -35,7 +35,7 @@ export function RegistriesPanel() {
       count={logins.data?.length}
       flush={(logins.data?.length ?? 0) > 0}
       action={
-        <DisabledReason reason={clusters.length === 0 ? noCluster : null}>
+        <DisabledReason reason={clusters.length === 0 ? NO_CLUSTER_MESSAGE : null}>
           <Button size="xs" variant="default" onClick={() => openLogin(clusters)}>
             Log in…
           </Button>
@@ -110,7 +110,7 @@ function CredentialsRow({
         {login.trouble !== null && <StatusLabel status="warn">Not usable</StatusLabel>}
         {testResult !== null && error === null && <StatusLabel status="ok">{testResult}</StatusLabel>}
         {login.trouble === null && (
-          <DisabledReason reason={first === undefined ? noCluster : null}>
+          <DisabledReason reason={first === undefined ? NO_CLUSTER_MESSAGE : null}>
             <Button
               size="xs"
               variant="default"
@@ -123,7 +123,7 @@ function CredentialsRow({
         )}
         {login.source === 'saved' && (
           <>
-            <DisabledReason reason={first === undefined ? noCluster : null}>
+            <DisabledReason reason={first === undefined ? NO_CLUSTER_MESSAGE : null}>
               <Button size="xs" variant="default" onClick={() => openLogin(clusters, login)}>
                 Log in again…
               </Button>

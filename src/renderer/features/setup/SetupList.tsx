@@ -33,7 +33,7 @@ const states: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
 export function SetupList() {
   const client = useClient()
   const setups = useQuery(setupsQuery(client))
-  const [removed, setRemoved] = useState<SetupSummary | null>(null)
+  const [setupToDelete, setSetupToDelete] = useState<SetupSummary | null>(null)
   if (setups.isError)
     return (
       <ErrorNotice
@@ -82,7 +82,7 @@ export function SetupList() {
                     <ActionIcon
                       size="xs"
                       aria-label={`Delete ${nameOf(each)}`}
-                      onClick={() => setRemoved(each)}
+                      onClick={() => setSetupToDelete(each)}
                     >
                       <IconTrash size={15} stroke={1.6} aria-hidden />
                     </ActionIcon>
@@ -93,7 +93,9 @@ export function SetupList() {
           },
         ]}
       />
-      {removed !== null && <DeleteDialog setup={removed} onClose={() => setRemoved(null)} />}
+      {setupToDelete !== null && (
+        <DeleteDialog setup={setupToDelete} onClose={() => setSetupToDelete(null)} />
+      )}
     </Panel>
   )
 }

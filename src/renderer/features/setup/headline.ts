@@ -21,11 +21,11 @@ export function describeRequiredInput(
   if (key !== undefined)
     return `Verify the host ${keys.length === 1 ? `key of ${key.label}` : `keys of ${keys.length} servers`}`
   // Ignore sudo prompts, because a server can join without root access.
-  const needed = prompts.filter(({ kind }) => kind !== 'sudo')
-  const [prompt] = needed
+  const requiredPrompts = prompts.filter(({ kind }) => kind !== 'sudo')
+  const [prompt] = requiredPrompts
   if (prompt === undefined) return null
-  const what = prompt.kind === 'code' ? 'Answer the login prompt' : `Enter the ${prompt.kind}`
-  return `${what} for ${needed.length === 1 ? (names.get(prompt.machineId) ?? prompt.target) : `${needed.length} servers`}`
+  const instruction = prompt.kind === 'code' ? 'Answer the login prompt' : `Enter the ${prompt.kind}`
+  return `${instruction} for ${requiredPrompts.length === 1 ? (names.get(prompt.machineId) ?? prompt.target) : `${requiredPrompts.length} servers`}`
 }
 
 export function checkHeadline(

@@ -106,9 +106,9 @@ function inventoryHost(line: string): InventoryHost | null {
         .trim()
         .split(/\s+/)
         .map((each) => {
-          const at = each.indexOf('=')
-          const value = each.slice(at + 1).replace(/^(["'])(.*)\1$/, '$2')
-          return [each.slice(0, at).replace(/^ansible_(ssh_)?/, ''), value] as const
+          const separatorIndex = each.indexOf('=')
+          const value = each.slice(separatorIndex + 1).replace(/^(["'])(.*)\1$/, '$2')
+          return [each.slice(0, separatorIndex).replace(/^ansible_(ssh_)?/, ''), value] as const
         }),
     ),
   }

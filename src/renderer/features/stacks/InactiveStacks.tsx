@@ -25,13 +25,13 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
     queryFn: ({ signal }) => client.stacks.removed({ connectionId }, { signal }),
     retry: false,
   })
-  const removed = data.filter(({ stack }) => !runningStacks.includes(stack))
+  const removedStacks = data.filter(({ stack }) => !runningStacks.includes(stack))
   const draft = readDraft(draftKey(connectionId, null))
-  if (draft === null && removed.length === 0) return null
-  const shown = showsAll ? removed : removed.slice(0, MAX_STACKS_SHOWN)
+  if (draft === null && removedStacks.length === 0) return null
+  const visibleStacks = showsAll ? removedStacks : removedStacks.slice(0, MAX_STACKS_SHOWN)
   return (
     <div className={classes.aside}>
-      <Panel title="Not running" count={removed.length + (draft === null ? 0 : 1)} flush>
+      <Panel title="Not running" count={removedStacks.length + (draft === null ? 0 : 1)} flush>
         <ul className={classes.list}>
           {draft !== null && (
             <li>
@@ -42,7 +42,7 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
               </Button>
             </li>
           )}
-          {shown.map(({ stack, number, at, who }) => (
+          {visibleStacks.map(({ stack, number, at, who }) => (
             <li key={stack}>
               <b>{stack}</b>
               <span>
@@ -68,9 +68,9 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
             </li>
           ))}
         </ul>
-        {shown.length < removed.length && (
+        {visibleStacks.length < removedStacks.length && (
           <Button size="xs" variant="subtle" onClick={() => setShowsAll(true)}>
-            Show all {removed.length} removed stacks
+            Show all {removedStacks.length} removed stacks
           </Button>
         )}
       </Panel>

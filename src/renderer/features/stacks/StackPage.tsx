@@ -37,12 +37,12 @@ import { ServiceBulkActions } from '../services/ServiceBulkActions.tsx'
 import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
 import { DriftNotice } from './DriftNotice.tsx'
 import { openExport } from './ExportDialog.tsx'
-import { FollowBranch, useGitOrigin } from './FollowBranch.tsx'
+import { FollowBranch, useGitOrigin } from './GitAutoDeployControls.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { NewTemplateNotice } from './NewTemplateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
 import { StackHistory } from './history/StackHistory.tsx'
-import { StackMounts } from './StackMounts.tsx'
+import { StackMountFailures } from './StackMountFailures.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 import classes from './StackPage.module.css'
@@ -90,7 +90,7 @@ export function StackPage() {
       {stack !== undefined && <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />}
       {stack !== undefined && <StackFacts stack={stack} connectionId={connection.id} />}
       {stack !== undefined && (
-        <StackMounts connectionId={connection.id} stack={name} services={stack.services} />
+        <StackMountFailures connectionId={connection.id} stack={name} services={stack.services} />
       )}
       <DetailTabs
         current={currentTab}

@@ -10,7 +10,7 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/metricColumns.tsx'
-import { Restarts } from '../services/Restarts.tsx'
+import { RestartCount } from '../services/RestartCount.tsx'
 import { statusOrder } from '../services/serviceColumns.tsx'
 import type { StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
@@ -69,7 +69,7 @@ export function stackColumns(
       width: 72,
       align: 'right',
       sortBy: (stack) => stack.restarts,
-      cell: (stack) => <Restarts count={stack.restarts} isAtLeast={stack.restartsAtLeast} />,
+      cell: (stack) => <RestartCount count={stack.restarts} isAtLeast={stack.restartsAtLeast} />,
     },
     {
       id: 'networks',

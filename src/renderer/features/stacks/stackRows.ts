@@ -1,5 +1,5 @@
 // Groups services and networks into stacks by the label com.docker.stack.namespace.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { stackTotals, type StackTotals } from '../../../shared/swarm/stackTotals.ts'

@@ -38,24 +38,24 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   const { name } = values
   /** Set while the user is prompted for unset variables. */
   const [missing, setMissing] = useState<MissingVariables | null>(null)
-  const [held, setHeld] = useState<string | null>(null)
-  const hold = async () => {
+  const [uploadId, setUploadId] = useState<string | null>(null)
+  const uploadSource = async () => {
     const source = missing?.source ?? (await loadSource(client, values))
     const folder = values.kind === 'folder' && values.wholeFolder ? { folder: values.folder } : {}
     const { id } = await client.standalone.hold({ source, ...folder })
-    const unset =
+    const unsetVariables =
       missing === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
-    if (unset.length === 0) setHeld(id)
-    else setMissing({ source, names: unset })
+    if (unsetVariables.length === 0) setUploadId(id)
+    else setMissing({ source, names: unsetVariables })
   }
-  if (held !== null) {
-    return <Confirm connectionId={connectionId} control={control} project={name.trim()} held={held} />
+  if (uploadId !== null) {
+    return <Confirm connectionId={connectionId} control={control} project={name.trim()} held={uploadId} />
   }
   if (missing !== null) {
     return (
       <DialogForm
         form={form}
-        onSubmit={hold}
+        onSubmit={uploadSource}
         onCancel={() => setMissing(null)}
         submitLabel="Preview"
         cancelLabel="Back"
@@ -80,7 +80,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   return (
     <DialogForm
       form={form}
-      onSubmit={hold}
+      onSubmit={uploadSource}
       onCancel={control.close}
       submitLabel="Preview"
       disabled={!form.isValid || !hasSource(values)}
@@ -123,10 +123,10 @@ interface ConfirmProps {
   readonly held: string
 }
 
-function Confirm({ connectionId, control, project, held }: ConfirmProps) {
+function Confirm({ connectionId, control, project, held: uploadId }: ConfirmProps) {
   const actions = useMemo<readonly [ActionInput]>(
-    () => [{ kind: 'compose.up', project, held }],
-    [project, held],
+    () => [{ kind: 'compose.up', project, held: uploadId }],
+    [project, uploadId],
   )
   return (
     <ActionForm

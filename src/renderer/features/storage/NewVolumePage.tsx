@@ -23,7 +23,7 @@ import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { ShareFields } from './ShareFields.tsx'
 import { ShareTestTable } from './ShareTestTable.tsx'
 import classes from './Storage.module.css'
-import { UseVolume } from './UseVolume.tsx'
+import { VolumeTargetPanel } from './VolumeTargetPanel.tsx'
 import { emptyShare, toShareForm, parseShareForm, type ShareForm } from './shareForm.ts'
 import { testImageQuery, shareKeys, shareProfilesQuery } from './shareQueries.ts'
 import { getShareWarning, untestedWarning } from './shareWarning.ts'
@@ -43,20 +43,20 @@ export function NewVolumePage() {
   const profileId = search.get('profile')
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
   // Prefill the form from the `share` URL parameter, which links from the stack editor set.
-  const [typed, setTyped] = useState<Partial<ShareForm>>(() => {
-    const named = shareFromAddress(search.get('share') ?? '')
-    return named === null ? {} : toShareForm(named)
+  const [edits, setEdits] = useState<Partial<ShareForm>>(() => {
+    const linkedShare = shareFromAddress(search.get('share') ?? '')
+    return linkedShare === null ? {} : toShareForm(linkedShare)
   })
   const form = useMemo<ShareForm>(
-    () => ({ ...(profile === null ? emptyShare : toShareForm(profile.share)), ...typed }),
-    [profile, typed],
+    () => ({ ...(profile === null ? emptyShare : toShareForm(profile.share)), ...edits }),
+    [profile, edits],
   )
   const parsed = useMemo(() => parseShareForm(form), [form])
   const share = 'share' in parsed ? parsed.share : null
   const hasSavedPassword =
     profile !== null && (profile.password === 'saved' || profile.password === 'session')
   const passwordProfile = form.password === '' && hasSavedPassword ? profile.id : undefined
-  const change = (patch: Partial<ShareForm>) => setTyped((before) => ({ ...before, ...patch }))
+  const change = (patch: Partial<ShareForm>) => setEdits((previous) => ({ ...previous, ...patch }))
   const isLocal = form.kind === 'local'
   const password = form.password !== '' ? form.password : hasSavedPassword ? passwordPlaceholder : ''
   const options = isLocal ? {} : share === null ? null : shareOptions(share, password)
@@ -109,7 +109,7 @@ export function NewVolumePage() {
                   data={(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name }))}
                   value={profile?.id ?? null}
                   onChange={(id) => {
-                    setTyped({})
+                    setEdits({})
                     setSearch(id === null ? {} : { profile: id }, { replace: true })
                   }}
                 />
@@ -158,7 +158,7 @@ export function NewVolumePage() {
               onChange={change}
             />
           )}
-          <UseVolume
+          <VolumeTargetPanel
             options={options}
             profile={passwordProfile}
             password={form.password}
@@ -252,7 +252,8 @@ function ShareTestPanel({
   const imageQuery = useQuery(testImageQuery(client, connectionId))
   const image = typedImage ?? imageQuery.data?.image ?? ''
   const test = run.testedShare?.kind === kind ? run.test : null
-  const missing = share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
+  const missingInputReason =
+    share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
   // Offer the suggested fix only if the share has not been edited since the test.
   const fix =
     test?.ended === true && JSON.stringify(run.testedShare) === JSON.stringify(share) ? test.fix : undefined
@@ -278,7 +279,7 @@ function ShareTestPanel({
             Stop the test
           </Button>
         ) : (
-          <DisabledReason reason={blocked ?? missing}>
+          <DisabledReason reason={blocked ?? missingInputReason}>
             <Button
               size="xs"
               variant={test === null ? 'filled' : 'default'}

@@ -7,7 +7,7 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 
 export function StorageTabs() {
   const connectionId = useConnectionId()
-  const missing = useClusterSelect(
+  const backupWarning = useClusterSelect(
     ({ health }) => health?.ongoing.find(({ kind }) => kind === 'notBackedUp')?.text,
   )
   return (
@@ -15,9 +15,9 @@ export function StorageTabs() {
       <NavLink to={address.storage(connectionId)} end>
         Volumes
       </NavLink>
-      <NavLink to={address.backups(connectionId)} title={missing && capitalize(missing)}>
+      <NavLink to={address.backups(connectionId)} title={backupWarning && capitalize(backupWarning)}>
         Backups
-        {missing !== undefined && <StatusGlyph status="warn" size={13} />}
+        {backupWarning !== undefined && <StatusGlyph status="warn" size={13} />}
       </NavLink>
       <NavLink to={address.shares(connectionId)}>Shares</NavLink>
     </nav>

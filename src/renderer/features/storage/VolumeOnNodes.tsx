@@ -32,7 +32,7 @@ export function VolumeOnNodes({
   // The masked password is part of the `o` option, so highlight that column if passwords differ.
   const highlight = (key: string) =>
     differs.includes(key) || (key === 'o' && differs.includes('password')) ? classes.differs : undefined
-  const sized = on.some(({ sizeBytes }) => sizeBytes !== null)
+  const hasSizes = on.some(({ sizeBytes }) => sizeBytes !== null)
   return (
     <Panel
       title="On nodes"
@@ -41,7 +41,7 @@ export function VolumeOnNodes({
       action={
         on.length > 0 && (
           <Button size="xs" variant="default" loading={isMeasuring} onClick={onMeasure}>
-            {sized ? 'Measure again' : 'Measure sizes'}
+            {hasSizes ? 'Measure again' : 'Measure sizes'}
           </Button>
         )
       }
@@ -78,7 +78,7 @@ export function VolumeOnNodes({
                 `${each.users.filter(({ running }) => running).length} running, ${each.users.filter(({ running }) => !running).length} stopped`
               ),
           },
-          sized && {
+          hasSizes && {
             label: 'Size',
             align: 'right',
             render: (each) =>

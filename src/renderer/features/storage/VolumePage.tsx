@@ -26,7 +26,7 @@ import { useBlocked } from '../actions/useBlocked.ts'
 import { sourcesOf } from '../backups/backupLabels.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { FailedMounts } from './FailedMounts.tsx'
-import { MigrateDialog } from './MigrateDialog.tsx'
+import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { MountDialog } from './MountDialog.tsx'
 import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodes/nodeHelpers.ts'
@@ -165,12 +165,12 @@ function VolumeHeader({
   const migrate = () =>
     openDialog(
       `Migrate ${name}`,
-      (control) => <MigrateDialog connectionId={connectionId} volume={volume} control={control} />,
+      (control) => <MigrateVolumeDialog connectionId={connectionId} volume={volume} control={control} />,
       620,
     )
-  const putInStack = useAddToStack(connectionId)
+  const addToStack = useAddToStack(connectionId)
   const backUp = useBackUp()
-  const accessBlock = useStacksBlock()
+  const accessDisabledReason = useStacksBlock()
   return (
     <DetailHeader
       crumb={{ label: 'Storage', to: address.storage(connectionId) }}
@@ -182,7 +182,7 @@ function VolumeHeader({
             variant="default"
             leftSection={<IconStack2 size={14} stroke={1.6} aria-hidden />}
             onClick={() =>
-              putInStack({
+              addToStack({
                 name,
                 options: on[0]?.options ?? volume.services[0]?.options ?? {},
                 keepsName: true,
@@ -191,7 +191,7 @@ function VolumeHeader({
           >
             Use in a stack…
           </Button>
-          <DisabledReason reason={accessBlock ?? blocked ?? noNodeReason}>
+          <DisabledReason reason={accessDisabledReason ?? blocked ?? noNodeReason}>
             <Button
               variant="default"
               leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
@@ -200,7 +200,7 @@ function VolumeHeader({
               Back up…
             </Button>
           </DisabledReason>
-          <DisabledReason reason={blocked ?? accessBlock}>
+          <DisabledReason reason={blocked ?? accessDisabledReason}>
             <Button
               variant="default"
               leftSection={<IconArrowsRightLeft size={14} stroke={1.6} aria-hidden />}

@@ -20,10 +20,12 @@ export function getShareWarning(
   if (share === null || running) return null
   const isSameShare = testedShare !== null && JSON.stringify(testedShare) === JSON.stringify(share)
   if (!isSameShare || test === null || !test.ended || test.error !== null) return untestedWarning
-  const bad = test.lines
+  const failedNodes = test.lines
     .filter(({ outcome }) => !acceptableOutcomes.has(outcome))
     .map(({ hostname }) => hostname)
-  if (bad.length === 0) return null
-  if (bad.length === test.lines.length) return 'It does not work on any node'
-  return bad.length > 2 ? `It fails on ${bad.length} nodes` : `It fails on ${bad.join(' and ')}`
+  if (failedNodes.length === 0) return null
+  if (failedNodes.length === test.lines.length) return 'It does not work on any node'
+  return failedNodes.length > 2
+    ? `It fails on ${failedNodes.length} nodes`
+    : `It fails on ${failedNodes.join(' and ')}`
 }

@@ -9,7 +9,7 @@ import { useClusterSelect } from '../../api/cluster.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stacks/editor/draftWithVolume.ts'
+import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stacks/editor/addVolumeToDraft.ts'
 import { draftKey, saveDraft } from '../stacks/editor/stackDraft.ts'
 import classes from './Storage.module.css'
 

@@ -8,8 +8,8 @@ import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { draftKey, deleteDraft, readDraft } from '../stacks/editor/stackDraft.ts'
 import { source } from '../../../testing/renderer/stackFixtures.ts'
 import { ServiceMounts } from '../services/ServiceMounts.tsx'
-import { StackMounts } from '../stacks/StackMounts.tsx'
-import { UseVolume } from './UseVolume.tsx'
+import { StackMountFailures } from '../stacks/StackMountFailures.tsx'
+import { VolumeTargetPanel } from './VolumeTargetPanel.tsx'
 
 const web = service({ id: 's1', name: 'shop_web', stack: 'shop' })
 const nfs = { type: 'nfs', device: ':/srv/site', o: 'addr=10.0.0.5,rw' }
@@ -29,7 +29,7 @@ const fileOf = (stack: string | null): unknown =>
   parse(readDraft(draftKey('c1', stack))?.source.files[0]?.text ?? '')
 
 it('opens the stack editor with the volume and its mount added', async () => {
-  const view = renderCluster(<UseVolume options={nfs} profile={undefined} password="" />, {
+  const view = renderCluster(<VolumeTargetPanel options={nfs} profile={undefined} password="" />, {
     answers,
     snapshot: { services: [web] },
   })
@@ -83,12 +83,15 @@ it('shows a stack’s failed mounts, and fetches them only if a service is unhea
     engine: 'failed to mount local volume: …',
   }
   const unhealthy = { ...web, reason: { plain: 'No task runs', engine: null } }
-  const failing = renderCluster(<StackMounts connectionId="c1" stack="shop" services={[unhealthy]} />, {
-    answers: { 'volumes.failures': () => [failure] },
-  })
+  const failing = renderCluster(
+    <StackMountFailures connectionId="c1" stack="shop" services={[unhealthy]} />,
+    {
+      answers: { 'volumes.failures': () => [failure] },
+    },
+  )
   expect(await screen.findByText('10.0.0.5 has no export /srv/site.')).toBeVisible()
   expect(screen.getByRole('link', { name: 'shop_site' })).toHaveAttribute('href', '/c/c1/storage/shop_site')
   failing.unmount()
-  const healthy = renderCluster(<StackMounts connectionId="c1" stack="shop" services={[web]} />)
+  const healthy = renderCluster(<StackMountFailures connectionId="c1" stack="shop" services={[web]} />)
   expect(healthy.inputsOf('volumes.failures')).toEqual([])
 })

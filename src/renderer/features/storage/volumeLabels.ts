@@ -54,8 +54,8 @@ const optionLabels: Readonly<Record<string, string>> = {
 }
 /** For example, `the mount options and the device differ`. */
 export const formatDifferences = (differs: readonly string[]): string => {
-  const isOne = differs.length === 1 && differs[0] !== 'o'
-  return `${formatList(differs.map((key) => optionLabels[key] ?? key))} ${isOne ? 'differs' : 'differ'}`
+  const isSingular = differs.length === 1 && differs[0] !== 'o'
+  return `${formatList(differs.map((key) => optionLabels[key] ?? key))} ${isSingular ? 'differs' : 'differ'}`
 }
 
 /** For example, `10.0.0.5:/srv/data`. Null for a plain local volume. */
@@ -84,19 +84,19 @@ export const freeSpaceLabel = ({ space }: Volume): string | null =>
 
 /** The total across the nodes that reported a size, or null if none did. */
 export function formatVolumeSize({ on }: Volume): string | null {
-  const known = on.flatMap(({ sizeBytes }) => sizeBytes ?? [])
-  if (known.length === 0) return null
-  return formatBytes(known.reduce((sum, each) => sum + each, 0))
+  const sizes = on.flatMap(({ sizeBytes }) => sizeBytes ?? [])
+  if (sizes.length === 0) return null
+  return formatBytes(sizes.reduce((sum, each) => sum + each, 0))
 }
 export const sizeBytes = ({ on }: Volume): number | null => {
-  const known = on.flatMap(({ sizeBytes: size }) => size ?? [])
-  return known.length === 0 ? null : known.reduce((sum, each) => sum + each, 0)
+  const sizes = on.flatMap(({ sizeBytes: size }) => size ?? [])
+  return sizes.length === 0 ? null : sizes.reduce((sum, each) => sum + each, 0)
 }
 
 /** Lists services first, then standalone containers. */
 export const formatVolumeUsers = ({ services, on }: Volume): string => {
-  const others = new Set(
+  const standaloneContainers = new Set(
     on.flatMap(({ users }) => users.flatMap(({ service, name }) => (service === null ? [name] : []))),
   )
-  return [...new Set(services.map(({ name }) => name)), ...others].join(', ')
+  return [...new Set(services.map(({ name }) => name)), ...standaloneContainers].join(', ')
 }

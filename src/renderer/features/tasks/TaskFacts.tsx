@@ -67,12 +67,12 @@ export function TaskFacts({ connectionId, task }: TaskFactsProps) {
               },
             ]),
         ...(task.phase === 'running'
-          ? (['cpu', 'memory'] as const).map((of) => ({
-              label: of === 'cpu' ? 'CPU (cores)' : 'Memory',
+          ? (['cpu', 'memory'] as const).map((metric) => ({
+              label: metric === 'cpu' ? 'CPU (cores)' : 'Memory',
               value: (
                 <span className={classes.load}>
-                  <Trend connectionId={connectionId} task={task} of={of} />
-                  <TaskLoad task={task} tasksOf={{ kind: 'service', id: task.serviceId }} of={of} />
+                  <Trend connectionId={connectionId} task={task} of={metric} />
+                  <TaskLoad task={task} tasksOf={{ kind: 'service', id: task.serviceId }} of={metric} />
                 </span>
               ),
             }))
@@ -101,22 +101,22 @@ function useAddresses(connectionId: string, { id, containerId }: Task): readonly
 }
 
 /** Series are keyed by task name, so a replacement task continues the series of its slot. */
-function Trend({ connectionId, task, of }: TaskFactsProps & { readonly of: 'cpu' | 'memory' }) {
+function Trend({ connectionId, task, of: metric }: TaskFactsProps & { readonly of: 'cpu' | 'memory' }) {
   const { data } = useQuery(
     metricsQuery(useClient(), connectionId, { kind: 'service', id: task.serviceId }, '15m'),
   )
-  const values = data?.[of].find(({ name }) => name === task.name)?.values ?? []
-  const known = values.filter((value) => value !== null)
-  const highest = Math.max(...known)
+  const values = data?.[metric].find(({ name }) => name === task.name)?.values ?? []
+  const measuredValues = values.filter((value) => value !== null)
+  const highest = Math.max(...measuredValues)
   // A line needs at least two points.
-  if (known.length < 2 || highest === 0) return null
+  if (measuredValues.length < 2 || highest === 0) return null
   const last = Math.max(1, values.length - 1)
   return (
     <Sparkline
-      color={of === 'cpu' ? 1 : 2}
+      color={metric === 'cpu' ? 1 : 2}
       maxStep={2.5 / last}
-      points={values.map((value, at) => ({
-        x: at / last,
+      points={values.map((value, index) => ({
+        x: index / last,
         y: value === null ? null : value / (highest * 1.15),
       }))}
     />

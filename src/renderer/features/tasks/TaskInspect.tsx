@@ -21,10 +21,11 @@ const choices = [
 
 export function TaskInspect({ connectionId, task }: TaskInspectProps) {
   const client = useClient()
-  const [of, setOf] = useState<'task' | 'container'>('task')
+  const [objectType, setObjectType] = useState<'task' | 'container'>('task')
   const { data, error, refetch } = useQuery({
-    queryKey: [...keys.service(connectionId, task.serviceId), 'inspectTask', task.id, of],
-    queryFn: ({ signal }) => client.tasks.inspect({ connectionId, task: task.id, of }, { signal }),
+    queryKey: [...keys.service(connectionId, task.serviceId), 'inspectTask', task.id, objectType],
+    queryFn: ({ signal }) =>
+      client.tasks.inspect({ connectionId, task: task.id, of: objectType }, { signal }),
     retry: false,
   })
   return (
@@ -33,12 +34,12 @@ export function TaskInspect({ connectionId, task }: TaskInspectProps) {
         <SegmentedControl
           aria-label="Object"
           data={choices}
-          value={of}
-          onChange={(next) => setOf(next === 'container' ? 'container' : 'task')}
+          value={objectType}
+          onChange={(next) => setObjectType(next === 'container' ? 'container' : 'task')}
         />
       </div>
       <RawObject
-        label={of === 'task' ? task.name : `Container of ${task.name}`}
+        label={objectType === 'task' ? task.name : `Container of ${task.name}`}
         value={data}
         error={error === null ? null : errorData(error)}
         onRetry={() => void refetch()}

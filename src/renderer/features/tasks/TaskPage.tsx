@@ -22,14 +22,14 @@ import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
-import { LatestExits } from '../services/LatestExits.tsx'
+import { RecentTaskExits } from '../services/RecentTaskExits.tsx'
 import { dataReason, taskReason } from '../services/taskReason.ts'
 import { TaskTable } from '../services/TaskTable.tsx'
 import { useServiceTasks } from '../services/useServiceTasks.ts'
 import { FilesPane } from './FilesPane.tsx'
 import { ProcessesPane } from './ProcessesPane.tsx'
 import { slotKeyOf, findCurrentTask, resolveTask } from './resolveTask.ts'
-import { changeDock, terminalOnPage } from '../terminals/dock.ts'
+import { changeDock, terminalOnPage } from '../terminals/dockState.ts'
 import { startBufferingKeys } from '../terminals/keyBuffer.ts'
 import { TaskFacts } from './TaskFacts.tsx'
 import { TaskInspect } from './TaskInspect.tsx'
@@ -283,7 +283,7 @@ function TaskHistory({ service, name, tasks }: TaskHistoryProps) {
       {hasExits && tasks !== null && (
         <section className={classes.exits} aria-labelledby="exits">
           <h2 id="exits">Latest exits</h2>
-          <LatestExits service={service} tasks={tasks} />
+          <RecentTaskExits service={service} tasks={tasks} />
         </section>
       )}
     </>

@@ -13,7 +13,7 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { changeDock, showTerminal, terminalOnPage } from '../terminals/dock.ts'
+import { changeDock, showTerminal, terminalOnPage } from '../terminals/dockState.ts'
 import { useCloseTerminal } from '../terminals/TerminalDock.tsx'
 import { startBufferingKeys, takeBufferedKeys } from '../terminals/keyBuffer.ts'
 import { TerminalPane } from '../terminals/TerminalPane.tsx'
@@ -35,14 +35,14 @@ export interface TaskTerminalProps {
 export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const client = useClient()
   const terminals = useTerminals()
-  const onPage = useLiveValue(terminalOnPage)
+  const pageTerminalId = useLiveValue(terminalOnPage)
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
-  const shown = terminals?.find(({ id }) => id === onPage) ?? null
+  const activeTerminal = terminals?.find(({ id }) => id === pageTerminalId) ?? null
   // Remember the last displayed terminal, to distinguish a closed terminal from a new one that is not listed yet.
   const [lastShownId, setLastShownId] = useState<string | null>(null)
-  if (shown !== null && shown.id !== lastShownId) setLastShownId(shown.id)
-  const isClosed = shown === null && lastShownId !== null && lastShownId === onPage
+  if (activeTerminal !== null && activeTerminal.id !== lastShownId) setLastShownId(activeTerminal.id)
+  const isClosed = activeTerminal === null && lastShownId !== null && lastShownId === pageTerminalId
   useEffect(() => {
     if (isClosed) terminalOnPage.set(null)
   }, [isClosed])
@@ -70,10 +70,10 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
     changeDock({ focus: id })
   }
   /** A terminal for this task that is currently in the dock. */
-  const inDock =
+  const dockedTerminal =
     terminals?.findLast(({ id, state, target }) => {
       const isAlive = state.state === 'running' || state.state === 'starting'
-      return isAlive && target.id === task.id && id !== onPage
+      return isAlive && target.id === task.id && id !== pageTerminalId
     }) ?? null
   const moveToPage = ({ id }: Terminal): void => {
     // Close the dock if it would be empty.
@@ -95,7 +95,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
     else takeBufferedKeys()
     if (!isLoaded || blocked !== null) return
     hasStarted.current = true
-    const existing = shown ?? inDock
+    const existing = activeTerminal ?? dockedTerminal
     if (existing === null) void open()
     else moveToPage(existing)
     // oxlint-disable-next-line react/exhaustive-deps -- runs once, after the terminal list has loaded
@@ -109,10 +109,10 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
         onRetry={() => void open()}
       />
     )
-  if (shown === null) {
+  if (activeTerminal === null) {
     if (blocked !== null) return <EmptyState title="No terminal">{`${blocked}.`}</EmptyState>
-    if (isOpening || (onPage !== null && onPage !== lastShownId)) return null
-    return inDock === null ? (
+    if (isOpening || (pageTerminalId !== null && pageTerminalId !== lastShownId)) return null
+    return dockedTerminal === null ? (
       <EmptyState
         title="No terminal"
         action={
@@ -127,7 +127,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
       <EmptyState
         title="In the dock"
         action={
-          <Button variant="default" onClick={() => moveToPage(inDock)}>
+          <Button variant="default" onClick={() => moveToPage(dockedTerminal)}>
             Show it here
           </Button>
         }
@@ -138,8 +138,13 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   }
   return (
     <>
-      <TerminalTools terminal={shown} onSearch={() => setSearching(!isSearching)} />
-      <TerminalPane key={shown.id} terminal={shown} isSearching={isSearching} onSearching={setSearching} />
+      <TerminalTools terminal={activeTerminal} onSearch={() => setSearching(!isSearching)} />
+      <TerminalPane
+        key={activeTerminal.id}
+        terminal={activeTerminal}
+        isSearching={isSearching}
+        onSearching={setSearching}
+      />
     </>
   )
 }

@@ -14,10 +14,10 @@ export const WINDOW_MS = 20_000
 
 /** Appends a reading and drops readings that are outside the window. */
 export const withReading = (
-  before: readonly ProcessReading[],
+  readings: readonly ProcessReading[],
   next: ProcessReading,
 ): readonly ProcessReading[] => [
-  ...before.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at),
+  ...readings.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at),
   next,
 ]
 

@@ -1,7 +1,7 @@
 // Buttons that open a terminal for a task, service or node.
 import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'

@@ -27,7 +27,7 @@ import {
   showTerminal,
   splitDock,
   terminalOnPage,
-} from './dock.ts'
+} from './dockState.ts'
 import { getTerminalNumber, isFocusSwitch, isToggle, searchKeys } from './terminalKeys.ts'
 import { TerminalPane } from './TerminalPane.tsx'
 import { TerminalSettings } from './TerminalSettings.tsx'
@@ -38,8 +38,11 @@ import classes from './Terminals.module.css'
 /** @param connectionId the current cluster. Terminals in other clusters show their cluster's name. */
 export function TerminalDock({ connectionId }: { readonly connectionId: string | null }) {
   const all = useTerminals()
-  const onPage = useLiveValue(terminalOnPage)
-  const terminals = useMemo(() => all?.filter(({ id }) => id !== onPage) ?? null, [all, onPage])
+  const pageTerminalId = useLiveValue(terminalOnPage)
+  const terminals = useMemo(
+    () => all?.filter(({ id }) => id !== pageTerminalId) ?? null,
+    [all, pageTerminalId],
+  )
   const { isOpen } = useLiveValue(dock)
   useDockKeys(terminals ?? [])
   // An empty dock is hidden unless the user opens it.
@@ -56,7 +59,7 @@ function Dock({ terminals, connectionId }: DockProps) {
   const { isOpen, height, shown: savedIds } = useLiveValue(dock)
   const { list } = useConnections()
   const close = useCloseTerminal(terminals.length === 1)
-  const [searched, setSearched] = useState<string | null>(null)
+  const [searchTerminalId, setSearchTerminalId] = useState<string | null>(null)
   const [focused, setFocused] = useState<string | null>(null)
   const shown = getVisibleTerminals(terminals, savedIds)
   const current = shown.find(({ id }) => id === focused) ?? shown[0] ?? null
@@ -121,7 +124,7 @@ function Dock({ terminals, connectionId }: DockProps) {
               <ActionIcon
                 size="sm"
                 aria-label={`Search in ${current.name}`}
-                onClick={() => setSearched(searched === current.id ? null : current.id)}
+                onClick={() => setSearchTerminalId(searchTerminalId === current.id ? null : current.id)}
               >
                 <IconSearch size={16} stroke={1.6} aria-hidden />
               </ActionIcon>
@@ -159,8 +162,8 @@ function Dock({ terminals, connectionId }: DockProps) {
             <TerminalPane
               key={terminal.id}
               terminal={terminal}
-              isSearching={searched === terminal.id}
-              onSearching={(isSearching) => setSearched(isSearching ? terminal.id : null)}
+              isSearching={searchTerminalId === terminal.id}
+              onSearching={(isSearching) => setSearchTerminalId(isSearching ? terminal.id : null)}
               onFocus={() => setFocused(terminal.id)}
             />
           ))}
@@ -182,12 +185,12 @@ function getVisibleTerminals(
 /** Resizes the dock by dragging or with the arrow keys. */
 function ResizeHandle({ height }: { readonly height: number }) {
   /** The Y position of the dock's bottom edge during a drag. */
-  const [from, setFrom] = useState<number | null>(null)
+  const [dragOriginY, setDragOriginY] = useState<number | null>(null)
   const step = (event: Key) => {
-    const by = { ArrowUp: 24, ArrowDown: -24 }[event.key]
-    if (by === undefined) return
+    const delta = { ArrowUp: 24, ArrowDown: -24 }[event.key]
+    if (delta === undefined) return
     event.preventDefault()
-    changeDock({ height: clampHeight(height + by) })
+    changeDock({ height: clampHeight(height + delta) })
   }
   return (
     <div
@@ -203,10 +206,12 @@ function ResizeHandle({ height }: { readonly height: number }) {
       onPointerDown={(event) => {
         event.preventDefault()
         event.currentTarget.setPointerCapture(event.pointerId)
-        setFrom(event.clientY + clampHeight(height))
+        setDragOriginY(event.clientY + clampHeight(height))
       }}
-      onPointerMove={({ clientY }) => from !== null && changeDock({ height: clampHeight(from - clientY) })}
-      onPointerUp={() => setFrom(null)}
+      onPointerMove={({ clientY }) =>
+        dragOriginY !== null && changeDock({ height: clampHeight(dragOriginY - clientY) })
+      }
+      onPointerUp={() => setDragOriginY(null)}
     />
   )
 }

@@ -15,9 +15,9 @@ import { followStream } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { notifyError } from '../connections/notifyError.ts'
-import { roles } from '../../theme/roles.ts'
+import { roles } from '../../theme/colorRoles.ts'
 import { isMac } from '../frame/shortcuts.ts'
-import { changeDock, changeFontSize, dock } from './dock.ts'
+import { changeDock, changeFontSize, dock } from './dockState.ts'
 import { takeBufferedKeys } from './keyBuffer.ts'
 import { getTerminalTheme } from './terminalTheme.ts'
 import { fontStep, isCopy, isDockKey, isPaste, isSearch } from './terminalKeys.ts'
@@ -68,14 +68,14 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       linkHandler: { activate: (_event, address) => askToOpen(address) },
     })
     const fit = new FitAddon()
-    const finder = new SearchAddon()
+    const searchAddon = new SearchAddon()
     xterm.loadAddon(fit)
-    xterm.loadAddon(finder)
+    xterm.loadAddon(searchAddon)
     xterm.loadAddon(new WebLinksAddon((_event, address) => openLink(address)))
     suppressQueryReplies(xterm)
     xterm.attachCustomKeyEventHandler((event) => passToShell(event, xterm, () => search()))
-    const type = createInputQueue((text) => client.terminals.write({ id, text }), reportUnexpectedError)
-    xterm.onData(type)
+    const sendInput = createInputQueue((text) => client.terminals.write({ id, text }), reportUnexpectedError)
+    xterm.onData(sendInput)
     let size: TerminalSize = { cols: 0, rows: 0 }
     const fitToContainer = () => {
       if (element.clientHeight === 0 || element.clientWidth === 0) return
@@ -111,10 +111,10 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         },
       })
       setView({
-        search: finder,
+        search: searchAddon,
         focus: () => {
           xterm.focus()
-          type(takeBufferedKeys())
+          sendInput(takeBufferedKeys())
         },
         setTheme: (...args) => (xterm.options.theme = getTerminalTheme(...args)),
         setFontSize: (size) => {
@@ -176,10 +176,10 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
   const [text, setText] = useState('')
   const [hits, setHits] = useState<{ readonly index: number; readonly count: number } | null>(null)
   useEffect(() => {
-    const listening = search.onDidChangeResults(({ resultIndex, resultCount }) =>
+    const subscription = search.onDidChangeResults(({ resultIndex, resultCount }) =>
       setHits({ index: resultIndex, count: resultCount }),
     )
-    return () => listening.dispose()
+    return () => subscription.dispose()
   }, [search])
   const decorations = {
     matchBackground: roles.mark[scheme],
@@ -187,10 +187,10 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
     matchOverviewRuler: roles.mark[scheme],
     activeMatchColorOverviewRuler: roles['mark-now'][scheme],
   }
-  const find = (typed: string, step: 1 | -1, incremental = false) => {
-    if (typed === '') search.clearDecorations()
-    else if (step === 1) search.findNext(typed, { decorations, incremental })
-    else search.findPrevious(typed, { decorations })
+  const find = (query: string, step: 1 | -1, incremental = false) => {
+    if (query === '') search.clearDecorations()
+    else if (step === 1) search.findNext(query, { decorations, incremental })
+    else search.findPrevious(query, { decorations })
   }
   return (
     <search className={classes.search}>
@@ -200,9 +200,9 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
         placeholder="Search"
         value={text}
         onChange={(event) => {
-          const typed = event.currentTarget.value
-          setText(typed)
-          find(typed, -1)
+          const query = event.currentTarget.value
+          setText(query)
+          find(query, -1)
         }}
         onKeyDown={(event) => {
           if (event.key === 'Enter') find(text, event.shiftKey ? 1 : -1)

@@ -9,7 +9,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import typography from '../../ui/typography.module.css'
 import { notifyError } from '../connections/notifyError.ts'
 import { useLiveValue } from '../../api/cluster.ts'
-import { changeDock, changeFontSize, dock } from './dock.ts'
+import { changeDock, changeFontSize, dock } from './dockState.ts'
 import classes from './Terminals.module.css'
 
 export function TerminalSettings({ terminal }: { readonly terminal: Terminal }) {

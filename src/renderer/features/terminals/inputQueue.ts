@@ -6,26 +6,26 @@ export function createInputQueue(
   send: (text: string) => Promise<unknown>,
   onFailure: (error: unknown) => void,
 ): (text: string) => void {
-  let waiting = ''
+  let pendingInput = ''
   let isSending = false
   const sendAll = async (): Promise<void> => {
     isSending = true
     try {
-      while (waiting !== '') {
-        const chunk = waiting.slice(0, MAX_INPUT_CHARS)
-        waiting = waiting.slice(chunk.length)
+      while (pendingInput !== '') {
+        const chunk = pendingInput.slice(0, MAX_INPUT_CHARS)
+        pendingInput = pendingInput.slice(chunk.length)
         await send(chunk)
       }
     } catch (error) {
       // Discard pending input. Sending it later would surprise the user.
-      waiting = ''
+      pendingInput = ''
       onFailure(error)
     } finally {
       isSending = false
     }
   }
   return (text) => {
-    waiting += text
+    pendingInput += text
     if (!isSending) void sendAll()
   }
 }

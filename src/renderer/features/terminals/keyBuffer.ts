@@ -5,20 +5,20 @@ import { isShortcut } from './terminalKeys.ts'
 /** Buffering stops if the terminal does not take focus within this time. */
 const TIMEOUT_MS = 15_000
 
-const fields = 'input, textarea, select, [contenteditable]'
-const controls: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\x7f', Tab: '\t' }
+const INPUT_SELECTOR = 'input, textarea, select, [contenteditable]'
+const CONTROL_CHARACTERS: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\x7f', Tab: '\t' }
 
-let typed = ''
+let bufferedText = ''
 let timer: ReturnType<typeof setTimeout> | undefined
 
 function bufferKey(event: KeyboardEvent): void {
   const { key, target } = event
-  const text = key.length === 1 ? key : controls[key]
-  const isInField = target instanceof Element && target.matches(fields)
+  const text = key.length === 1 ? key : CONTROL_CHARACTERS[key]
+  const isInField = target instanceof Element && target.matches(INPUT_SELECTOR)
   if (text === undefined || isShortcut(event) || isInField) return
   event.preventDefault()
   event.stopImmediatePropagation()
-  typed += text
+  bufferedText += text
 }
 
 /** Calling this again keeps the buffered keys and restarts the timeout. */
@@ -28,14 +28,14 @@ export function startBufferingKeys(): void {
   window.addEventListener('keydown', bufferKey, true)
   // A closing search field or command palette would otherwise receive some of the keys.
   const { activeElement } = document
-  if (activeElement instanceof HTMLElement && activeElement.matches(fields)) activeElement.blur()
+  if (activeElement instanceof HTMLElement && activeElement.matches(INPUT_SELECTOR)) activeElement.blur()
 }
 
 /** Stops buffering. @returns the buffered input */
 export function takeBufferedKeys(): string {
   clearTimeout(timer)
   window.removeEventListener('keydown', bufferKey, true)
-  const text = typed
-  typed = ''
+  const text = bufferedText
+  bufferedText = ''
   return text
 }

@@ -1,6 +1,6 @@
 // Maps the theme's color roles to an xterm theme.
 import type { ITheme } from '@xterm/xterm'
-import { roles, type Role } from '../../theme/roles.ts'
+import { roles, type Role } from '../../theme/colorRoles.ts'
 
 /** @param isSearching xterm selects the current match, which must stay visible while the search field has focus */
 export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {

@@ -4,7 +4,7 @@ import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
 import { notifyError } from '../connections/notifyError.ts'
-import { dock, showTerminal } from './dock.ts'
+import { dock, showTerminal } from './dockState.ts'
 import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 
 /** The terminals of all clusters. Null while loading. */

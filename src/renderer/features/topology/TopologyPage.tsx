@@ -6,7 +6,7 @@ import { IconDownload, IconRefresh, IconSchema, IconTable } from '@tabler/icons-
 import { useCallback, useMemo, useRef, useState, type ReactNode } from 'react'
 import { flushSync } from 'react-dom'
 import { useNavigate, useSearchParams } from 'react-router'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
@@ -77,8 +77,8 @@ export function TopologyPage() {
   const [search, setSearch] = useSearchParams()
   const isTable = search.get('view') === 'table'
   const toggle = () =>
-    setSearch((before) => {
-      const next = new URLSearchParams(before)
+    setSearch((previous) => {
+      const next = new URLSearchParams(previous)
       if (isTable) next.delete('view')
       else next.set('view', 'table')
       return next
@@ -126,8 +126,8 @@ function MapView({ topology, facets, end }: ViewProps) {
 
   // Keep the order while the page is open, so that added or removed items do not shift the others.
   const [savedOrder, setSavedOrder] = useState(() => createItemOrder(topology))
-  const places = useMemo(() => extendItemOrder(savedOrder, topology), [savedOrder, topology])
-  if (places !== savedOrder) setSavedOrder(places)
+  const itemOrder = useMemo(() => extendItemOrder(savedOrder, topology), [savedOrder, topology])
+  if (itemOrder !== savedOrder) setSavedOrder(itemOrder)
 
   const [area, areaWidth, areaHeight] = useSize()
   const [width, availableHeight] = [areaWidth ?? 0, areaHeight ?? 0]
@@ -140,10 +140,10 @@ function MapView({ topology, facets, end }: ViewProps) {
     stackOf(topology, selected),
     filteredStacks(topology, filter, focus),
   )
-  const openZones = useExpandedGroups(selected, zoneOfItem(topology, selected), noneOpen)
+  const openZones = useExpandedGroups(selected, zoneOfItem(topology, selected), NO_EXPANDED_GROUPS)
   const layout = useMemo(
-    () => (width === 0 ? null : layoutOf(topology, places, { width, height, openStacks, openZones })),
-    [topology, places, width, height, openStacks, openZones],
+    () => (width === 0 ? null : layoutOf(topology, itemOrder, { width, height, openStacks, openZones })),
+    [topology, itemOrder, width, height, openStacks, openZones],
   )
 
   const [top, setTop] = useState(0)
@@ -187,7 +187,7 @@ function MapView({ topology, facets, end }: ViewProps) {
         end={
           <>
             {focus !== null && !isNarrow && <Legend selected={selected} filter={filter} />}
-            {isOutOfOrder(places, topology) && (
+            {isOutOfOrder(itemOrder, topology) && (
               <Tooltip label="Items were added or removed since you opened this page. Sort the map again.">
                 <Button
                   size="xs"
@@ -238,7 +238,7 @@ function MapView({ topology, facets, end }: ViewProps) {
 const TRAY_HEIGHT_PX = 48
 /** The map rerenders each time it is scrolled this far. */
 const SCROLL_STEP_PX = 200
-const noneOpen: readonly string[] = []
+const NO_EXPANDED_GROUPS: readonly string[] = []
 
 /** Returns the stacks or zones to expand. Selecting an item in another column does not collapse the current group. */
 function useExpandedGroups(
@@ -246,9 +246,9 @@ function useExpandedGroups(
   selectedGroup: string | null,
   filtered: readonly string[],
 ): ReadonlySet<string> {
-  const [last, setLast] = useState(selectedGroup)
-  const current = selected === null ? null : (selectedGroup ?? last)
-  if (current !== last) setLast(current)
+  const [lastGroup, setLastGroup] = useState(selectedGroup)
+  const current = selected === null ? null : (selectedGroup ?? lastGroup)
+  if (current !== lastGroup) setLastGroup(current)
   const key = JSON.stringify([current, ...filtered])
   return useMemo(() => {
     const [first, ...rest]: readonly (string | null)[] = [current, ...filtered]
@@ -276,11 +276,11 @@ function filteredStacks(
   focus: MapHighlight | null,
 ): readonly string[] {
   if (stacks.length > 0) return stacks
-  if ((query === '' && !problems) || focus === null) return noneOpen
+  if ((query === '' && !problems) || focus === null) return NO_EXPANDED_GROUPS
   const found = [
     ...new Set(services.flatMap(({ service, stack }) => (focus.related.has(service.id) ? [stack] : []))),
   ]
-  return found.length <= 3 ? found : noneOpen
+  return found.length <= 3 ? found : NO_EXPANDED_GROUPS
 }
 
 function pageOf(connectionId: string, item: MapItemRef | null): string | null {
@@ -301,12 +301,13 @@ function pageOf(connectionId: string, item: MapItemRef | null): string | null {
 const countUnhealthy = memoize((services: Topology['services']) => services.filter(isUnhealthy).length)
 
 function optionsOf({ services, nodes }: Topology, facet: string): readonly FacetOption[] {
-  const counted = (values: readonly string[]) =>
+  const toCountedOptions = (values: readonly string[]) =>
     [...Map.groupBy(values, (value) => value)]
       .map(([value, all]) => ({ value, label: value, count: all.length }))
       .sort((a, b) => byName(a.value, b.value))
-  if (facet === 'stack') return counted(services.map(({ stack }) => (stack === '' ? noStack : stack)))
-  if (facet === 'label') return counted(nodes.flatMap(labelsOf))
+  if (facet === 'stack')
+    return toCountedOptions(services.map(({ stack }) => (stack === '' ? noStack : stack)))
+  if (facet === 'label') return toCountedOptions(nodes.flatMap(labelsOf))
   const unhealthy = countUnhealthy(services)
   const label = <StatusLabel status={unhealthy === 0 ? 'ok' : 'warn'}>Problems</StatusLabel>
   return [{ value: 'problems', label, count: unhealthy }]
@@ -314,7 +315,7 @@ function optionsOf({ services, nodes }: Topology, facet: string): readonly Facet
 
 function Legend({ selected, filter }: { readonly selected: MapItemRef | null; readonly filter: Filter }) {
   const [stack] = filter.stacks
-  const near =
+  const relatedLabel =
     selected?.kind === 'service'
       ? 'Shares a network'
       : selected === null || stack !== undefined
@@ -325,7 +326,7 @@ function Legend({ selected, filter }: { readonly selected: MapItemRef | null; re
   return (
     <ul className={classes.legend} aria-label="Colors">
       {selected !== null && <LegendItem weight="chosen" word="Selected" />}
-      {near !== null && <LegendItem weight="near" word={near} />}
+      {relatedLabel !== null && <LegendItem weight="near" word={relatedLabel} />}
       <LegendItem weight="other" word="Other" />
     </ul>
   )

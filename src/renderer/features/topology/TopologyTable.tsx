@@ -47,7 +47,7 @@ export function TopologyTable({ topology, facets, end }: TopologyTableProps) {
 
 function columnsOf(topology: Topology, connectionId: string): readonly Column<LinkedService>[] {
   const nodes = new Map(topology.nodes.map((node) => [node.id, node]))
-  const placesOf = ({ taskCounts }: LinkedService) =>
+  const getPlacements = ({ taskCounts }: LinkedService) =>
     [...taskCounts].flatMap(([id, tasks]) => {
       const node = nodes.get(id)
       return node === undefined ? [] : [{ id, tasks, name: node.hostname }]
@@ -139,7 +139,7 @@ function columnsOf(topology: Topology, connectionId: string): readonly Column<Li
       grow: true,
       sortBy: ({ taskCounts }) => taskCounts.size,
       text: (each) =>
-        placesOf(each)
+        getPlacements(each)
           .map(({ name }) => name)
           .join(' '),
       cell: (each) =>
@@ -147,7 +147,7 @@ function columnsOf(topology: Topology, connectionId: string): readonly Column<Li
           <Dash label="no nodes" />
         ) : (
           links(
-            placesOf(each).map(({ id, name, tasks }) => ({
+            getPlacements(each).map(({ id, name, tasks }) => ({
               key: id,
               to: address.node(connectionId, id),
               text: tasks === 1 ? name : `${name} (${tasks})`,

@@ -47,20 +47,20 @@ export const createItemOrder = memoize(({ networks, services, nodes }: Topology)
 })
 
 /** Appends new items. Returns the same object if there are none. */
-export function extendItemOrder(before: ItemOrder, topology: Topology): ItemOrder {
+export function extendItemOrder(previous: ItemOrder, topology: Topology): ItemOrder {
   const join = (kept: readonly Slot[], current: readonly Slot[]): readonly Slot[] => {
-    const known = new Set(kept.map(({ id }) => id))
-    const added = current.filter(({ id }) => !known.has(id))
+    const knownIds = new Set(kept.map(({ id }) => id))
+    const added = current.filter(({ id }) => !knownIds.has(id))
     return added.length === 0 ? kept : [...kept, ...added]
   }
   const current = createItemOrder(topology)
-  if (current === before) return before
-  const networks = join(before.networks, current.networks)
-  const nodes = join(before.nodes, current.nodes)
-  const known = new Set(before.stacks.flatMap(({ services }) => services.map(({ id }) => id)))
-  const added = stacksOf(topology.services.filter(({ service }) => !known.has(service.id)))
-  if (networks === before.networks && nodes === before.nodes && added.length === 0) return before
-  return { ...before, networks, nodes, stacks: [...before.stacks, ...added] }
+  if (current === previous) return previous
+  const networks = join(previous.networks, current.networks)
+  const nodes = join(previous.nodes, current.nodes)
+  const knownIds = new Set(previous.stacks.flatMap(({ services }) => services.map(({ id }) => id)))
+  const added = stacksOf(topology.services.filter(({ service }) => !knownIds.has(service.id)))
+  if (networks === previous.networks && nodes === previous.nodes && added.length === 0) return previous
+  return { ...previous, networks, nodes, stacks: [...previous.stacks, ...added] }
 }
 
 /** Whether items were added or removed since the order was created. */

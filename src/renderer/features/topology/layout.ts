@@ -1,6 +1,6 @@
 // Computes the map's pixel layout. The three columns fill the available height. With many items, rows get
 // tighter, and groups are collapsed if they still do not fit.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ItemOrder, StackSlots } from './itemOrder.ts'
 import { idOfGroup, keyOf, zoneOf, type MapItemRef, type Topology } from './topology.ts'
 
@@ -69,7 +69,7 @@ const MARGIN_PX = 16
 export const HEADER_HEIGHT_PX = 36
 const BOTTOM_MARGIN_PX = 8
 
-export function layoutOf(topology: Topology, places: ItemOrder, options: LayoutOptions): Layout {
+export function layoutOf(topology: Topology, itemOrder: ItemOrder, options: LayoutOptions): Layout {
   const width = Math.max(options.width, 720)
   const space = Math.max(240, options.height - HEADER_HEIGHT_PX - BOTTOM_MARGIN_PX)
   const networkWidth = clamp(width * 0.163, 150, 230)
@@ -78,9 +78,9 @@ export function layoutOf(topology: Topology, places: ItemOrder, options: LayoutO
   const serviceX = MARGIN_PX + networkWidth + gap
   const nodeX = serviceX + serviceWidth + gap * 1.1
   const centerYs = new Map<string, number>()
-  const networks = networkRows(topology, places, space)
-  const stacks = stackBoxes(topology, places, space, options.openStacks)
-  const nodes = nodeGroups(topology, places, space, options)
+  const networks = networkRows(topology, itemOrder, space)
+  const stacks = stackBoxes(topology, itemOrder, space, options.openStacks)
+  const nodes = nodeGroups(topology, itemOrder, space, options)
   for (const { key, y, height } of networks) if (key !== null) centerYs.set(key, y + height / 2)
   for (const { header, services } of stacks) {
     for (const row of services) centerYs.set(keyOf({ kind: 'service', id: row.name }), middleOf(row))
@@ -182,9 +182,9 @@ function nodeGroups(
   space: number,
   { openZones }: LayoutOptions,
 ): Pick<Layout['nodes'], 'style' | 'groups'> {
-  const known = new Map(topology.nodes.map((node) => [node.id, node]))
+  const nodesById = new Map(topology.nodes.map((node) => [node.id, node]))
   const row = (id: string, name: string, y: number, height: number): Row => ({
-    key: known.has(id) ? keyOf({ kind: 'node', id }) : null,
+    key: nodesById.has(id) ? keyOf({ kind: 'node', id }) : null,
     id,
     name,
     y,
@@ -202,7 +202,7 @@ function nodeGroups(
     }
   }
   const zones = Map.groupBy(nodes, ({ id }) => {
-    const node = known.get(id)
+    const node = nodesById.get(id)
     return node === undefined ? '' : zoneOf(topology, node)
   })
   const spacing = 8
@@ -280,13 +280,13 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
     const x1 = from.kind === 'network' ? networks.x + networks.width : services.x + services.width
     const x2 = to.kind === 'node' ? nodes.x : services.x
     const key = `${strength > 0 ? 'strong' : 'faint'} ${x1} ${y1} ${y2}`
-    const before = result.get(key)
+    const existingLine = result.get(key)
     const bend = (x2 - x1) / 2
     result.set(key, {
       key,
       path: `M${round(x1)} ${round(y1)}C${round(x1 + bend)} ${round(y1)} ${round(x2 - bend)} ${round(y2)} ${round(x2)} ${round(y2)}`,
       // Lines to the same collapsed row are merged.
-      strength: strength === 0 ? 0 : strength + (before?.strength ?? 0),
+      strength: strength === 0 ? 0 : strength + (existingLine?.strength ?? 0),
       ends: [
         { x: round(x1), y: round(y1) },
         { x: round(x2), y: round(y2) },
@@ -297,8 +297,10 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
     selected?.kind === kind && selected.id === id
   for (const linked of topology.services) {
     const { service, stack, networks: own } = linked
-    const named: MapItemRef = { kind: 'service', id: service.name }
-    const anchor: MapItemRef = centerYs.has(keyOf(named)) ? named : { kind: 'stack', id: idOfGroup(stack) }
+    const serviceRef: MapItemRef = { kind: 'service', id: service.name }
+    const anchor: MapItemRef = centerYs.has(keyOf(serviceRef))
+      ? serviceRef
+      : { kind: 'stack', id: idOfGroup(stack) }
     const isChosen = isSelected('service', service.name) || isSelected('stack', idOfGroup(stack))
     for (const { name } of own) {
       const network: MapItemRef = { kind: 'network', id: name }

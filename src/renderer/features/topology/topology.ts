@@ -1,12 +1,12 @@
 // Builds the graph of networks, services and nodes, and computes what a selection or filter highlights.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
-import { currentTasks } from '../../ui/phases.ts'
+import { currentTasks } from '../../ui/taskPhases.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'
 import { nodeStatus, serviceStatus } from '../../ui/status.ts'
 
@@ -65,20 +65,23 @@ function buildTopology(
   nodes: TopologyInput['nodes'],
   tasksByService: TopologyInput['tasksByService'],
 ): Topology {
-  const known = networksByReference(networks)
+  const networkLookup = networksByReference(networks)
   // Services are already sorted by name.
-  const named = services.map((service) =>
-    linkedService(service, tasksByService.get(service.id) ?? noTasks, known),
+  const linkedServices = services.map((service) =>
+    linkedService(service, tasksByService.get(service.id) ?? noTasks, networkLookup),
   )
   const stacks = new Map(
-    sortedBy([...Map.groupBy(named, ({ stack }) => stack)], ([stack]) => (stack === '' ? null : stack)),
+    sortedBy([...Map.groupBy(linkedServices, ({ stack }) => stack)], ([stack]) =>
+      stack === '' ? null : stack,
+    ),
   )
   const linked = [...stacks.values()].flat()
   const servicesByNetwork = new Map<string, LinkedService[]>()
   const tasksByNode = new Map<string, Task[]>()
   for (const each of linked) {
-    for (const { id } of each.networks) listOf(servicesByNetwork, id).push(each)
-    for (const task of each.tasks) if (task.nodeId !== null) listOf(tasksByNode, task.nodeId).push(task)
+    for (const { id } of each.networks) getOrCreateList(servicesByNetwork, id).push(each)
+    for (const task of each.tasks)
+      if (task.nodeId !== null) getOrCreateList(tasksByNode, task.nodeId).push(task)
   }
   return {
     networks: networks
@@ -121,7 +124,7 @@ const countTasksByNode = memoize((tasks: readonly Task[]): ReadonlyMap<string, n
   return taskCounts
 })
 
-function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
+function getOrCreateList<T>(lists: Map<string, T[]>, key: string): T[] {
   let found = lists.get(key)
   if (found === undefined) lists.set(key, (found = []))
   return found
@@ -167,24 +170,24 @@ export function highlightOf(
   selected: MapItemRef | null,
   filter: Filter,
 ): MapHighlight | null {
-  const chosen = selected === null ? null : selectedServicesOf(topology, selected)
-  if (selected === null || chosen === null) return filterHighlightOf(topology, filter)
-  const [only] = chosen
+  const selectedServices = selected === null ? null : selectedServicesOf(topology, selected)
+  if (selected === null || selectedServices === null) return filterHighlightOf(topology, filter)
+  const [firstService] = selectedServices
   const related =
-    selected.kind === 'service' && only !== undefined
-      ? findReachableServices(topology, only)
+    selected.kind === 'service' && firstService !== undefined
+      ? findReachableServices(topology, firstService)
       : filteredServices(topology, filter)
   const nodes = nodesOf(topology, selected)
   return {
-    chosen: idsOf(chosen),
+    chosen: idsOf(selectedServices),
     related: related === null ? none : idsOf(related),
     networks:
       selected.kind === 'network'
         ? new Set(topology.networks.flatMap(({ name, id }) => (name === selected.id ? [id] : [])))
         : nodes === null
-          ? new Set(chosen.flatMap(({ networks }) => networks.map(({ id }) => id)))
+          ? new Set(selectedServices.flatMap(({ networks }) => networks.map(({ id }) => id)))
           : none,
-    nodes: nodes ?? new Set(chosen.flatMap(({ taskCounts }) => [...taskCounts.keys()])),
+    nodes: nodes ?? new Set(selectedServices.flatMap(({ taskCounts }) => [...taskCounts.keys()])),
     onlyOnNodes: nodes,
   }
 }
@@ -312,45 +315,45 @@ function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
       counts.set(key, (counts.get(key) ?? 0) + 1)
     }
   }
-  const fit = [...keys].filter(
+  const candidates = [...keys].filter(
     ([key, values]) =>
       (counts.get(key) ?? 0) >= nodes.length * 0.8 && values.size > 1 && values.size <= nodes.length / 2,
   )
-  return fit.sort((a, b) => a[1].size - b[1].size)[0]?.[0] ?? null
+  return candidates.sort((a, b) => a[1].size - b[1].size)[0]?.[0] ?? null
 }
 
 /** The summary for the bar below the map. */
 export function describeSelection(topology: Topology, selected: MapItemRef): string | null {
-  const chosen = selectedServicesOf(topology, selected)
-  if (chosen === null) return null
-  const tasks = chosen.reduce((sum, each) => sum + each.tasks.length, 0)
-  const nodes = new Set(chosen.flatMap(({ taskCounts }) => [...taskCounts.keys()]))
+  const selectedServices = selectedServicesOf(topology, selected)
+  if (selectedServices === null) return null
+  const tasks = selectedServices.reduce((sum, each) => sum + each.tasks.length, 0)
+  const nodes = new Set(selectedServices.flatMap(({ taskCounts }) => [...taskCounts.keys()]))
   const count = (number: number, noun: string): string =>
     `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
-  const [only] = chosen
+  const [firstService] = selectedServices
   switch (selected.kind) {
     case 'service': {
-      if (only === undefined) return null
-      const inner = only.networks.filter(({ ingress }) => !ingress)
-      const through =
-        inner.length === 0
+      if (firstService === undefined) return null
+      const sharedNetworks = firstService.networks.filter(({ ingress }) => !ingress)
+      const reachabilityText =
+        sharedNetworks.length === 0
           ? 'It shares no network with other services.'
-          : `It reaches ${count(findReachableServices(topology, only).length, 'service')} through ${inner.length > 2 ? `${inner.length} networks` : inner.map(({ name }) => name).join(' and ')}.`
-      return `${count(tasks, 'task')} on ${count(nodes.size, 'node')}. ${through}`
+          : `It reaches ${count(findReachableServices(topology, firstService).length, 'service')} through ${sharedNetworks.length > 2 ? `${sharedNetworks.length} networks` : sharedNetworks.map(({ name }) => name).join(' and ')}.`
+      return `${count(tasks, 'task')} on ${count(nodes.size, 'node')}. ${reachabilityText}`
     }
     case 'stack':
-      return `${count(chosen.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
+      return `${count(selectedServices.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     case 'network':
-      return chosen.length === 0
+      return selectedServices.length === 0
         ? 'No service uses it.'
-        : `${count(chosen.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
+        : `${count(selectedServices.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     default: {
       const own = [...(nodesOf(topology, selected) ?? [])]
       const taskCount = own.reduce((sum, id) => sum + (topology.tasksByNode.get(id)?.length ?? 0), 0)
       if (taskCount === 0)
         return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
       const where = selected.kind === 'node' ? '' : ` on ${count(own.length, 'node')}`
-      return `${count(taskCount, 'task')} of ${count(chosen.length, 'service')}${where}.`
+      return `${count(taskCount, 'task')} of ${count(selectedServices.length, 'service')}${where}.`
     }
   }
 }

@@ -12,11 +12,11 @@ import { HexBadge } from '../../ui/HexBadge.tsx'
 import { PhaseBar } from '../../ui/PhaseBar.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { formatClock, formatCount } from '../../ui/format.ts'
-import type { PhaseCounts } from '../../ui/phases.ts'
+import type { PhaseCounts } from '../../ui/taskPhases.ts'
 import { phaseLabels } from '../../ui/status.ts'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
-import { ConnectionFix } from '../connections/ConnectionFix.tsx'
+import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
 import { linkStatus, getClusterStatus } from '../../../shared/model/connectionStatus.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { notifyError } from '../connections/notifyError.ts'
@@ -186,7 +186,7 @@ function CardError({ saved, error }: CardErrorProps) {
         )}
       </p>
       <div className={`${classes.actions} ${classes.above}`}>
-        <ConnectionFix
+        <ConnectionFixButtons
           connection={connection}
           error={error}
           onRetry={() => void client.connections.connect({ id: connection.id }).catch(notifyError)}

@@ -11,7 +11,7 @@ import { Page } from '../../ui/Page.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Facet, RowReason, TableSort } from '../../ui/table/column.ts'
 import { useHoverOrFocus } from '../../ui/table/useHoverOrFocus.ts'
-import { missingSecretCodes } from '../connections/ConnectionFix.tsx'
+import { missingSecretCodes } from '../connections/ConnectionFixButtons.tsx'
 import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
@@ -60,7 +60,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
   const { client } = useApi()
   const inUse = useHoverOrFocus()
   const [touchedIds, setTouchedIds] = useState<ReadonlySet<string>>(() => new Set())
-  const markTouched = useCallback((id: string) => setTouchedIds((before) => new Set([...before, id])), [])
+  const markTouched = useCallback((id: string) => setTouchedIds((previous) => new Set([...previous, id])), [])
   const detailRows = useStableDetailRows(list, inUse.isInUse, touchedIds)
   const columns = useMemo(() => clusterColumns(markTouched), [markTouched])
   const reason = useCallback(
@@ -97,7 +97,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
           href={hrefOf}
           create={
             <>
-              <ConnectAll list={list} onConnect={markTouched} />
+              <ConnectAllButton list={list} onConnect={markTouched} />
               {isAdmin && <AddClusterMenu hasDemo={list.some(({ connection }) => connection.demo)} />}
             </>
           }
@@ -117,9 +117,9 @@ function useStableDetailRows(
   isInUse: boolean,
   touchedIds: ReadonlySet<string>,
 ): ReadonlySet<string> {
-  const wanted = list.filter(({ glance }) => needsAttention(glance)).map(idOf)
-  const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(wanted))
-  const next = getStableDetailRows(isInUse ? last : null, new Set(wanted), touchedIds)
+  const problemIds = list.filter(({ glance }) => needsAttention(glance)).map(idOf)
+  const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(problemIds))
+  const next = getStableDetailRows(isInUse ? last : null, new Set(problemIds), touchedIds)
   const isSame = next.size === last.size && [...next].every((id) => last.has(id))
   // Setting state during render is React's pattern for keeping a previous value. It settles on the next render.
   if (!isSame) setLast(next)
@@ -131,7 +131,7 @@ const worstFirst: TableSort = { column: 'status', descending: false }
 
 /** The last sort order that the user chose on this computer. */
 function useSavedSort(): TableSort {
-  const chosen = useSearchParams()[0].get('sort')
+  const urlSort = useSearchParams()[0].get('sort')
   const [saved] = useState(() => {
     try {
       return localStorage.getItem(sortKey)
@@ -140,13 +140,13 @@ function useSavedSort(): TableSort {
     }
   })
   useEffect(() => {
-    if (chosen === null) return
+    if (urlSort === null) return
     try {
-      localStorage.setItem(sortKey, chosen)
+      localStorage.setItem(sortKey, urlSort)
     } catch {
       // Without storage, the sort order is not saved.
     }
-  }, [chosen])
+  }, [urlSort])
   return saved === null ? worstFirst : { column: saved.replace(/^-/, ''), descending: saved.startsWith('-') }
 }
 
@@ -180,27 +180,29 @@ function Headline({ list }: { readonly list: readonly SavedConnection[] }) {
   )
 }
 
-interface ConnectAllProps {
+interface ConnectAllButtonProps {
   readonly list: readonly SavedConnection[]
   readonly onConnect: (connectionId: string) => void
 }
 
 /** Connects all disconnected clusters, then prompts for each missing password. */
-function ConnectAll({ list, onConnect }: ConnectAllProps) {
+function ConnectAllButton({ list, onConnect }: ConnectAllButtonProps) {
   const { client, connections } = useApi()
   const dialogs = useConnectionDialogs()
   const [busy, setBusy] = useState(false)
-  const idle = list.filter(({ glance }) => glance.link.state === 'idle').map(idOf)
+  const disconnectedIds = list.filter(({ glance }) => glance.link.state === 'idle').map(idOf)
   const connect = async () => {
     setBusy(true)
-    idle.forEach(onConnect)
+    disconnectedIds.forEach(onConnect)
     try {
       await client.connections.connectAll(undefined)
-      const waiting = (connections.get().list ?? []).filter(
+      const needingSecrets = (connections.get().list ?? []).filter(
         ({ connection, glance: { link } }) =>
-          idle.includes(connection.id) && link.state === 'failed' && missingSecretCodes.has(link.error.code),
+          disconnectedIds.includes(connection.id) &&
+          link.state === 'failed' &&
+          missingSecretCodes.has(link.error.code),
       )
-      dialogs.promptForSecrets(waiting.map(idOf))
+      dialogs.promptForSecrets(needingSecrets.map(idOf))
     } catch (error) {
       notifyError(error)
     } finally {
@@ -211,8 +213,8 @@ function ConnectAll({ list, onConnect }: ConnectAllProps) {
     <Button
       variant="default"
       leftSection={<IconPlug size={14} stroke={1.8} aria-hidden />}
-      disabled={idle.length === 0}
-      title={idle.length === 0 ? 'No cluster is disconnected.' : undefined}
+      disabled={disconnectedIds.length === 0}
+      title={disconnectedIds.length === 0 ? 'No cluster is disconnected.' : undefined}
       loading={busy}
       onClick={() => void connect()}
     >

@@ -4,7 +4,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import type { SavedConnection } from '../../api/cluster.ts'
 import { Countdown } from '../connections/Countdown.tsx'
-import { useConnectionFix } from '../connections/ConnectionFix.tsx'
+import { useConnectionFix } from '../connections/ConnectionFixButtons.tsx'
 import { reasonAddress } from '../overview/healthSentence.ts'
 import classes from './ClusterList.module.css'
 

@@ -14,7 +14,7 @@ import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { formatStatusCounts } from '../../../shared/model/connectionStatus.ts'
 import { usePageTitle } from '../frame/usePageTitle.ts'
-import { SetupInvitation } from '../setup/SetupInvitation.tsx'
+import { NewSwarmBanner } from '../setup/NewSwarmBanner.tsx'
 import { SetupList } from '../setup/SetupList.tsx'
 import { ClusterCard } from './ClusterCard.tsx'
 import { DiscoveredHosts } from './DiscoveredHosts.tsx'
@@ -32,25 +32,25 @@ export function WelcomePage() {
   const isAdmin = useGlobalRoleBlock() === null && !isPending
   usePageTitle('Your clusters')
   if (list !== null && list.length > MAX_CARDS) return <ClusterListPage list={list} />
-  const isFirst = list?.length === 0
+  const isFirstRun = list?.length === 0
   return (
     <div className={classes.page}>
       <div className={classes.head}>
         <PageHeader
-          title={isFirst ? 'Welcome' : 'Your clusters'}
+          title={isFirstRun ? 'Welcome' : 'Your clusters'}
           note={list === null ? undefined : formatStatusCounts(list.map((each) => each.glance))}
         />
       </div>
       <div className={classes.main}>
         {error !== null && <ErrorNotice error={error} title="Your clusters could not be read." />}
         {list === null && error === null && <LoadingRows label="Loading your clusters" />}
-        {isFirst && !isAdmin && !isPending && (
+        {isFirstRun && !isAdmin && !isPending && (
           <EmptyState title="No clusters">Ask an admin to give your token access to a cluster.</EmptyState>
         )}
-        {isFirst && isAdmin && (
+        {isFirstRun && isAdmin && (
           <>
             <DemoInvitation isFirst />
-            <SetupInvitation isFirst />
+            <NewSwarmBanner isFirst />
             <SetupList />
           </>
         )}
@@ -62,7 +62,7 @@ export function WelcomePage() {
               ))}
             </ul>
             <SetupList />
-            {isAdmin && <SetupInvitation />}
+            {isAdmin && <NewSwarmBanner />}
             {isAdmin && !list.some((each) => each.connection.demo) && <DemoInvitation />}
             <RecentActivity />
           </>
@@ -79,11 +79,11 @@ export function WelcomePage() {
 
 // Invites users without a swarm to try the simulated one.
 
-function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
+function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: boolean }) {
   const dialogs = useConnectionDialogs()
   const { openDemo, busy } = useOpenDemo()
   return (
-    <section className={classes.hero} data-first={isFirst || undefined}>
+    <section className={classes.hero} data-first={isFirstRun || undefined}>
       <svg
         className={classes.heroMark}
         width="96"
@@ -101,9 +101,9 @@ function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
         </g>
       </svg>
       <div className={classes.heroWords}>
-        <h2>{isFirst ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
+        <h2>{isFirstRun ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
         <p>
-          {isFirst
+          {isFirstRun
             ? 'To add a cluster, connect to a manager, one of the servers that control the swarm. Pick a host found on this computer or enter an address; nothing is installed on it. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
             : 'It is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
         </p>
@@ -111,14 +111,14 @@ function DemoInvitation({ isFirst = false }: { readonly isFirst?: boolean }) {
       <div className={classes.heroActions}>
         <Button
           size="md"
-          {...(isFirst ? {} : { variant: 'default' })}
+          {...(isFirstRun ? {} : { variant: 'default' })}
           loading={busy}
           rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
           onClick={() => void openDemo()}
         >
           Open the demo swarm
         </Button>
-        {isFirst && (
+        {isFirstRun && (
           <Button size="md" variant="default" onClick={() => dialogs.add()}>
             Add by address…
           </Button>

@@ -3,7 +3,7 @@ import { useComputedColorScheme } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { memo, useEffect, useRef } from 'react'
 import uPlot from 'uplot'
-import { roles, type Role } from '../../theme/roles.ts'
+import { roles, type Role } from '../../theme/colorRoles.ts'
 import classes from './TimeChart.module.css'
 
 export type Values = readonly (number | null)[]

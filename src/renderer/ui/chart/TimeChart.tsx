@@ -4,7 +4,7 @@ import { Tooltip } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent, type ReactNode } from 'react'
 import { Link } from 'react-router'
-import { role } from '../../theme/roles.ts'
+import { role } from '../../theme/colorRoles.ts'
 import { isUpperHalfFree, labelRows, mergeMarks, nearestIndex, spreadOut, type Gap } from './chartScale.ts'
 import { StatusGlyph } from '../StatusGlyph.tsx'
 import { LinePlot, type LinePlotProps, type PlotLine } from './LinePlot.tsx'
@@ -83,7 +83,7 @@ export function TimeChart(props: TimeChartProps) {
   const [isActive, setActive] = useState(false)
   /** The start of the range being selected. */
   const [anchor, setAnchor] = useState<number | null>(null)
-  const pressedAt = useRef(0)
+  const pointerDownX = useRef(0)
   const grid = useMemo(() => props.scale.map((each) => each.value), [props.scale])
 
   const toXPercent = (at: number): number => ((at - first) / (last - first)) * 100
@@ -96,9 +96,9 @@ export function TimeChart(props: TimeChartProps) {
   )
   const rows = labelRows(marks)
   const index = cursor !== null && isInside(cursor.at) ? nearestIndex(times, cursor.at) : null
-  const shownAt = index === null ? null : (times[index] ?? null)
+  const cursorTime = index === null ? null : (times[index] ?? null)
 
-  const timeUnder = (event: PointerEvent): number => {
+  const getTimeAtPointer = (event: PointerEvent): number => {
     const box = plot.current?.getBoundingClientRect()
     const fraction = box === undefined || box.width === 0 ? 0 : (event.clientX - box.left) / box.width
     return times[nearestIndex(times, first + fraction * (last - first))] ?? first
@@ -113,16 +113,16 @@ export function TimeChart(props: TimeChartProps) {
   const onPointerDown = (event: PointerEvent<HTMLDivElement>) => {
     if (event.button !== 0) return
     event.currentTarget.setPointerCapture(event.pointerId)
-    pressedAt.current = event.clientX
-    setAnchor(timeUnder(event))
+    pointerDownX.current = event.clientX
+    setAnchor(getTimeAtPointer(event))
   }
   const onPointerMove = (event: PointerEvent) => {
     setActive(true)
-    if (cursor?.pinned !== true || anchor !== null) onCursor({ at: timeUnder(event), pinned: false })
+    if (cursor?.pinned !== true || anchor !== null) onCursor({ at: getTimeAtPointer(event), pinned: false })
   }
   const onPointerUp = (event: PointerEvent) => {
-    const at = timeUnder(event)
-    if (anchor !== null && Math.abs(event.clientX - pressedAt.current) >= MIN_DRAG_PX)
+    const at = getTimeAtPointer(event)
+    if (anchor !== null && Math.abs(event.clientX - pointerDownX.current) >= MIN_DRAG_PX)
       return zoomTo(anchor, at)
     setAnchor(null)
     return onCursor({ at, pinned: cursor?.pinned !== true })
@@ -144,8 +144,8 @@ export function TimeChart(props: TimeChartProps) {
         pinned: cursor?.pinned ?? false,
       })
     } else if (event.key === 'Enter') {
-      if (anchor !== null && shownAt !== null) zoomTo(anchor, shownAt)
-      else onCursor({ at: shownAt ?? last, pinned: cursor?.pinned !== true })
+      if (anchor !== null && cursorTime !== null) zoomTo(anchor, cursorTime)
+      else onCursor({ at: cursorTime ?? last, pinned: cursor?.pinned !== true })
     } else if (event.key === 'Escape') {
       if (anchor === null && cursor?.pinned !== true) props.onBack()
       setAnchor(null)
@@ -155,14 +155,14 @@ export function TimeChart(props: TimeChartProps) {
   }
 
   // Hide ticks that the crosshair's time label would cover.
-  const freeTicks = props.ticks.filter(
-    (tick) => shownAt === null || Math.abs(toXPercent(tick.at) - toXPercent(shownAt)) > 8,
+  const visibleTicks = props.ticks.filter(
+    (tick) => cursorTime === null || Math.abs(toXPercent(tick.at) - toXPercent(cursorTime)) > 8,
   )
-  const hasEnds = lines.length > 1
-  const hasNames = hasEnds && lines.some((line) => line.short.length > 3)
+  const hasEndLabels = lines.length > 1
+  const hasLongLabels = hasEndLabels && lines.some((line) => line.short.length > 3)
 
   return (
-    <div className={classes.chart} data-names={hasNames || undefined}>
+    <div className={classes.chart} data-names={hasLongLabels || undefined}>
       <div className={classes.scale} aria-hidden="true">
         {props.scale.map(({ value, text }) => (
           <span key={value} style={{ bottom: `${toYPercent(value)}%` }}>
@@ -180,7 +180,7 @@ export function TimeChart(props: TimeChartProps) {
         aria-valuemin={0}
         aria-valuemax={Math.max(0, times.length - 1)}
         aria-valuenow={index ?? Math.max(0, times.length - 1)}
-        aria-valuetext={`${props.timeText(shownAt ?? last)}: ${props.valuesText(index ?? times.length - 1)}`}
+        aria-valuetext={`${props.timeText(cursorTime ?? last)}: ${props.valuesText(index ?? times.length - 1)}`}
         onFocus={(event) => setActive(event.currentTarget.matches(':focus-visible'))}
         onBlur={leave}
         onKeyDown={onKeyDown}
@@ -226,18 +226,18 @@ export function TimeChart(props: TimeChartProps) {
               {dot.isBad ? <StatusGlyph status="bad" size={13} /> : <i />}
             </span>
           ))}
-        {anchor !== null && shownAt !== null && anchor !== shownAt && (
+        {anchor !== null && cursorTime !== null && anchor !== cursorTime && (
           <div
             className={classes.chosen}
             style={{
-              left: `${toXPercent(Math.min(anchor, shownAt))}%`,
-              width: `${Math.abs(toXPercent(shownAt) - toXPercent(anchor))}%`,
+              left: `${toXPercent(Math.min(anchor, cursorTime))}%`,
+              width: `${Math.abs(toXPercent(cursorTime) - toXPercent(anchor))}%`,
             }}
           />
         )}
-        {index !== null && shownAt !== null && (
+        {index !== null && cursorTime !== null && (
           <>
-            <div className={classes.hair} style={{ left: `${toXPercent(shownAt)}%` }} />
+            <div className={classes.hair} style={{ left: `${toXPercent(cursorTime)}%` }} />
             {lines.map((line) => {
               const value = line.values[index] ?? null
               return value === null ? null : (
@@ -245,7 +245,7 @@ export function TimeChart(props: TimeChartProps) {
                   key={line.name}
                   className={classes.point}
                   style={{
-                    left: `${toXPercent(shownAt)}%`,
+                    left: `${toXPercent(cursorTime)}%`,
                     bottom: `${toYPercent(value)}%`,
                     background: role(line.color),
                   }}
@@ -254,17 +254,17 @@ export function TimeChart(props: TimeChartProps) {
             })}
             <span
               className={classes.time}
-              data-edge={edgeOf(toXPercent(shownAt))}
-              style={{ left: `${toXPercent(shownAt)}%` }}
+              data-edge={edgeOf(toXPercent(cursorTime))}
+              style={{ left: `${toXPercent(cursorTime)}%` }}
             >
-              {props.timeText(shownAt)}
+              {props.timeText(cursorTime)}
             </span>
             {isActive && anchor === null && (
               <div
                 className={classes.box}
-                data-side={toXPercent(shownAt) < 50 ? 'right' : 'left'}
+                data-side={toXPercent(cursorTime) < 50 ? 'right' : 'left'}
                 data-half={isUpperHalfFree(lines, index, top) ? 'upper' : 'lower'}
-                style={{ left: `${toXPercent(shownAt)}%` }}
+                style={{ left: `${toXPercent(cursorTime)}%` }}
               >
                 {props.box}
               </div>
@@ -294,9 +294,9 @@ export function TimeChart(props: TimeChartProps) {
           </div>
         ))}
       </div>
-      {hasEnds && <LineEnds lines={lines} toYPercent={toYPercent} />}
+      {hasEndLabels && <LineEnds lines={lines} toYPercent={toYPercent} />}
       <div className={classes.ticks} aria-hidden="true">
-        {freeTicks.map(({ at, label: text }) => (
+        {visibleTicks.map(({ at, label: text }) => (
           <span key={at} data-edge={edgeOf(toXPercent(at))} style={{ left: `${toXPercent(at)}%` }}>
             {text}
           </span>

@@ -98,22 +98,22 @@ export function isUpperHalfFree(
   top: number,
 ): boolean {
   const reach = Math.ceil((lines[0]?.values.length ?? 0) / 4)
-  const near = lines.flatMap(({ values }) =>
+  const nearbyValues = lines.flatMap(({ values }) =>
     values.slice(Math.max(0, index - reach), index + reach).filter((value) => value !== null),
   )
-  return near.filter((value) => value > top / 2).length <= near.length / 2
+  return nearbyValues.filter((value) => value > top / 2).length <= nearbyValues.length / 2
 }
 
 const MERGE_DISTANCE_PERCENT = 2.5
 
-interface Placed {
+interface PositionedMarker {
   readonly place: number
   readonly label: string
   readonly text: string
 }
 
 /** Merges markers for nearly simultaneous events, such as a deploy of several services. */
-export function mergeMarks<Mark extends Placed>(marks: readonly Mark[]): readonly Mark[] {
+export function mergeMarks<Mark extends PositionedMarker>(marks: readonly Mark[]): readonly Mark[] {
   const groups: [Mark, ...Mark[]][] = []
   for (const mark of marks.toSorted((a, b) => a.place - b.place)) {
     const last = groups.at(-1)
@@ -143,14 +143,16 @@ const MAX_LABEL_WIDTH_PERCENT = 26
 export function labelRows(
   marks: readonly { readonly place: number; readonly label: string; readonly isAfter: boolean }[],
 ): readonly number[] {
-  const taken: { readonly from: number; readonly until: number }[][] = []
+  const occupiedRanges: { readonly from: number; readonly until: number }[][] = []
   return marks.map(({ place, label, isAfter }) => {
     const width = Math.min(MAX_LABEL_WIDTH_PERCENT, (label.length + 2) * CHAR_WIDTH_PERCENT)
     const from = isAfter ? place : place - width
     const until = from + width
-    const free = taken.findIndex((row) => row.every((each) => each.until <= from || each.from >= until))
-    const row = free === -1 ? taken.length : free
-    ;(taken[row] ??= []).push({ from, until })
+    const freeRow = occupiedRanges.findIndex((row) =>
+      row.every((each) => each.until <= from || each.from >= until),
+    )
+    const row = freeRow === -1 ? occupiedRanges.length : freeRow
+    ;(occupiedRanges[row] ??= []).push({ from, until })
     return row
   })
 }

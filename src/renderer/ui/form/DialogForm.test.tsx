@@ -6,15 +6,15 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { DialogForm } from './DialogForm.tsx'
-import { useFormState, type Send } from './useFormState.ts'
-import { atFields, validate } from './validation.ts'
+import { useFormState, type SubmitHandler } from './useFormState.ts'
+import { mapErrorToFields, validate } from './validation.ts'
 
 afterEach(cleanup)
 
 const schema = z.object({ name: z.string().trim().min(3, 'Too short.'), isPublic: z.boolean() })
 
 interface ExampleProps {
-  readonly send: Send<unknown>
+  readonly send: SubmitHandler<unknown>
   readonly showErrors?: 'always' | 'afterSubmit' | 'onSubmit'
 }
 
@@ -24,7 +24,7 @@ function Example({ send, showErrors = 'always' }: ExampleProps) {
     validate: (values) => validate(schema, values),
     showErrors,
     quietIfEmpty: ['name'],
-    toFieldErrors: atFields('name'),
+    toFieldErrors: mapErrorToFields('name'),
   })
   return (
     <MantineProvider env="test">
@@ -40,7 +40,7 @@ const nameField = () => screen.getByLabelText<HTMLInputElement>('Name')
 const isMarked = () => nameField().getAttribute('aria-invalid') === 'true'
 
 it('sends the parsed values once on Enter, and aborts the request on unmount', async () => {
-  const send = vi.fn<Send<unknown>>(() => new Promise(() => {}))
+  const send = vi.fn<SubmitHandler<unknown>>(() => new Promise(() => {}))
   const { unmount } = render(<Example send={send} />)
   await userEvent.click(screen.getByLabelText('Public'))
   await userEvent.type(nameField(), ' web {Enter}')

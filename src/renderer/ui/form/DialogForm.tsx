@@ -2,12 +2,12 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { ErrorNotice } from '../ErrorNotice.tsx'
-import type { FormState, Send } from './useFormState.ts'
+import type { FormState, SubmitHandler } from './useFormState.ts'
 import classes from '../DialogForm.module.css'
 
 interface DialogFormProps<Data> extends Omit<DialogFooterProps, 'isPending'> {
   readonly form: Pick<FormState<object, Data>, 'onSubmit' | 'failure' | 'isPending'>
-  readonly onSubmit: Send<Data>
+  readonly onSubmit: SubmitHandler<Data>
   readonly intro?: ReactNode
   readonly errorTitle?: string
   readonly children: ReactNode

@@ -3,7 +3,7 @@ import { useForm } from '@mantine/form'
 import { useEffect, useRef, useState, type SyntheticEvent } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { errorData } from '../../api/followStream.ts'
-import { onlyMessages, type FieldErrors, type Validated } from './validation.ts'
+import { pickErrorMessages, type FieldErrors, type Validated } from './validation.ts'
 
 type Name<Values> = keyof Values & string
 type NameOfType<Values, Type> = {
@@ -33,7 +33,7 @@ interface FormOptions<Values> {
 }
 
 /** The signal aborts when the form unmounts. */
-export type Send<Data> = (data: Data, signal: AbortSignal) => unknown
+export type SubmitHandler<Data> = (data: Data, signal: AbortSignal) => unknown
 
 interface InputProps<Value, Change> {
   readonly value: Value
@@ -57,8 +57,8 @@ export interface FormState<Values, Data = Values> {
   readonly setErrors: (errors: FieldErrors) => void
   readonly setFailure: (failure: AppErrorData | null) => void
   /** Calls `send` if the values are valid. If `send` fails, the values are kept. */
-  readonly submit: (send: Send<Data>) => void
-  readonly onSubmit: (send: Send<Data>) => (event: SyntheticEvent) => void
+  readonly submit: (send: SubmitHandler<Data>) => void
+  readonly onSubmit: (send: SubmitHandler<Data>) => (event: SyntheticEvent) => void
   /** For TextInput, PasswordInput and Textarea. */
   readonly text: <Key extends NameOfType<Values, string>>(
     name: Key,
@@ -104,13 +104,13 @@ export function useFormState<Values extends object>(
   const values = getValues()
   // Mantine validates only on events, but buttons and previews need the result in every render.
   const result = validate(values)
-  const isLive = showErrors === 'always' || (showErrors === 'afterSubmit' && wasSubmitted)
+  const validatesOnChange = showErrors === 'always' || (showErrors === 'afterSubmit' && wasSubmitted)
   const errors = {
     ...filterErrors(
       result.errors,
-      (path) => isLive && !quietIfEmpty.some((name) => name === path && values[name] === ''),
+      (path) => validatesOnChange && !quietIfEmpty.some((name) => name === path && values[name] === ''),
     ),
-    ...onlyMessages(form.errors),
+    ...pickErrorMessages(form.errors),
   }
 
   // Mantine's setFieldValue and getInputProps clone all values on each keystroke, which defeats memoization.
@@ -122,25 +122,25 @@ export function useFormState<Values extends object>(
     })
     if (showErrors !== 'onSubmit') return form.clearErrors()
     const remaining = validate(getValues()).errors
-    form.setErrors((marked) => filterErrors(remaining, (path) => path in marked))
+    form.setErrors((currentErrors) => filterErrors(remaining, (path) => path in currentErrors))
     setFailure(null)
   }
   const setField = (name: string, value: unknown) =>
     set(Object.assign<Partial<Values>, object>({}, { [name]: value }))
   const getProps = <Key extends Name<Values>>(name: Key) => ({ value: values[name], error: errors[name] })
 
-  const submit = async (send: Send<unknown>) => {
+  const submit = async (send: SubmitHandler<unknown>) => {
     if (normalize !== undefined) form.setValues(normalize(getValues()))
     const submitted = getValues()
-    const checked = validate(submitted)
+    const validation = validate(submitted)
     setSubmitted(true)
     setFailure(null)
-    form.setErrors(showErrors === 'onSubmit' ? (checked.errors ?? {}) : {})
-    if (checked.errors !== undefined) return
+    form.setErrors(showErrors === 'onSubmit' ? (validation.errors ?? {}) : {})
+    if (validation.errors !== undefined) return
     request.current = new AbortController()
     form.setSubmitting(true)
     try {
-      await send(checked.data, request.current.signal)
+      await send(validation.data, request.current.signal)
     } catch (thrown) {
       const error = errorData(thrown)
       const fieldErrors = toFieldErrors?.(error, submitted) ?? null

@@ -21,7 +21,7 @@ export function validate<Data>(
   checks: Checks = {},
 ): Validated<Data> {
   const parsed = schema.safeParse(input)
-  const errors = onlyMessages(checks)
+  const errors = pickErrorMessages(checks)
   for (const { path, message } of parsed.error?.issues ?? [])
     for (let length = 1; length <= path.length; length += 1)
       errors[path.slice(0, length).join('.')] ??= message
@@ -33,12 +33,12 @@ export const validIf = <Data>(isValid: boolean, data: Data): Validated<Data> =>
   isValid ? { data } : { errors: {} }
 
 /** Creates a `toFieldErrors` function that shows a request error next to the affected field, if it is in `fields`. */
-export const atFields =
+export const mapErrorToFields =
   (...fields: readonly string[]) =>
   ({ field, message }: AppErrorData): FieldErrors | null =>
     field !== undefined && fields.includes(field) ? { [field]: message } : null
 
-export function onlyMessages(errors: Readonly<Record<string, unknown>>): Record<string, string> {
+export function pickErrorMessages(errors: Readonly<Record<string, unknown>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(errors).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
   )

@@ -119,18 +119,26 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const [ref, width, height] = useSize()
   const pane = useTablePane({ ids, hasPane: Pane !== undefined, width, control: props.paneControl })
   const { isBeside, close } = pane
-  const inPane = byId.get(pane.id ?? '')
+  const paneRow = byId.get(pane.id ?? '')
 
   const [hidden, toggleColumn] = useHiddenColumns(label, columns)
-  const chosen = useMemo(() => columns.filter((column) => !hidden.has(column.id)), [columns, hidden])
+  const enabledColumns = useMemo(() => columns.filter((column) => !hidden.has(column.id)), [columns, hidden])
   const listWidth = isBeside ? (width ?? 0) * LIST_WIDTH_RATIO : (width ?? 0)
   const checkboxWidth = isSelectable ? CHECKBOX_WIDTH_PX : null
-  const ends = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
+  const edgeWidth = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
   // A string keeps the layout memoized while live updates change the rows. A new layout would re-render every row.
-  const preferredWidthsKey = useMemo(() => getPreferredWidths(chosen, rows).join(' '), [chosen, rows])
+  const preferredWidthsKey = useMemo(
+    () => getPreferredWidths(enabledColumns, rows).join(' '),
+    [enabledColumns, rows],
+  )
   const layout = useMemo(
-    () => tableLayout(chosen, preferredWidthsKey.split(' ').map(Number), Math.max(0, listWidth - ends)),
-    [chosen, preferredWidthsKey, listWidth, ends],
+    () =>
+      tableLayout(
+        enabledColumns,
+        preferredWidthsKey.split(' ').map(Number),
+        Math.max(0, listWidth - edgeWidth),
+      ),
+    [enabledColumns, preferredWidthsKey, listWidth, edgeWidth],
   )
   const { shown, dropped, widths } = layout
 
@@ -159,7 +167,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
     enter.current()
   }, [close])
   const escape = () => {
-    if (!isBeside && inPane !== undefined) close()
+    if (!isBeside && paneRow !== undefined) close()
     else if (state.selected.size > 0) clear()
     else set.setFilter('')
   }
@@ -201,7 +209,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
               {hasToggle && (
                 <PaneToggle
                   isBeside={pane.canBeBeside}
-                  isOpen={inPane !== undefined}
+                  isOpen={paneRow !== undefined}
                   isDisabled={ids.length === 0}
                   onToggle={pane.toggle}
                 />
@@ -270,10 +278,10 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   onOpen={open}
                   opensOnClick={
                     (href !== undefined || onOpen !== undefined) &&
-                    (inPane === undefined || props.paneControl !== undefined)
+                    (paneRow === undefined || props.paneControl !== undefined)
                   }
                   onPane={props.paneBelow === true && !pane.canBeBeside ? pane.showBelow : null}
-                  paneId={inPane === undefined ? (props.current ?? null) : pane.id}
+                  paneId={paneRow === undefined ? (props.current ?? null) : pane.id}
                   onActive={pane.mark}
                   onLetter={(key, id) => {
                     const row = byId.get(id)
@@ -293,15 +301,15 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
             </p>
           )}
         </div>
-        {isBeside && inPane !== undefined && Pane !== undefined && (
+        {isBeside && paneRow !== undefined && Pane !== undefined && (
           <div className={classes.beside}>
-            <Pane key={pane.id} row={inPane} isBeside onClose={closePane} />
+            <Pane key={pane.id} row={paneRow} isBeside onClose={closePane} />
           </div>
         )}
       </div>
       {openMenu}
-      {!isBeside && inPane !== undefined && Pane !== undefined && (
-        <Pane row={inPane} isBeside={false} onClose={closePane} />
+      {!isBeside && paneRow !== undefined && Pane !== undefined && (
+        <Pane row={paneRow} isBeside={false} onClose={closePane} />
       )}
       {props.bulk !== undefined && selectedRows.length > 0 && (
         <BulkBar

@@ -54,31 +54,31 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   const { ids, byId, columns, reason, quiet, selected, scroller, enter, height } = props
   const rowHeight = props.isTall ? TALL_ROW_HEIGHT_PX : ROW_HEIGHT_PX
   const body = useRef<HTMLTableSectionElement>(null)
-  const withReason = useMemo(
+  const idsWithReason = useMemo(
     () =>
       new Set(
         reason === undefined ? [] : [...byId].filter(([, row]) => reason(row) !== null).map(([id]) => id),
       ),
     [byId, reason],
   )
-  const wraps = columns.some((column) => column.wrap === true)
+  const hasWrappingColumn = columns.some((column) => column.wrap === true)
   const fastScrollStart = useFastScroll(scroller)
   const reducedColumns = useMemo(() => getReducedColumns(columns, props.sortedBy), [columns, props.sortedBy])
   // oxlint-disable-next-line react/incompatible-library -- it measures the DOM itself; this component is not compiled
   const virtualizer = useVirtualizer({
     count: ids.length,
     getScrollElement: () => scroller.current,
-    estimateSize: (index) => rowHeight + (withReason.has(ids[index] ?? '') ? REASON_HEIGHT_PX : 0),
+    estimateSize: (index) => rowHeight + (idsWithReason.has(ids[index] ?? '') ? REASON_HEIGHT_PX : 0),
     // A new function makes the virtualizer recalculate all row positions.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
     // Render a constant number of rows, so that mounting and unmounting happen in the same frame.
     rangeExtractor: useCallback(
       ({ startIndex, endIndex, count }: Range) => {
-        const beyond = fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
-        const from = Math.max(0, startIndex - beyond)
+        const overscan = fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
+        const from = Math.max(0, startIndex - overscan)
         const to = Math.min(
           count,
-          Math.max(endIndex + 1, startIndex + Math.ceil(height / rowHeight)) + beyond,
+          Math.max(endIndex + 1, startIndex + Math.ceil(height / rowHeight)) + overscan,
         )
         return Array.from({ length: to - from }, (_, index) => from + index)
       },
@@ -90,10 +90,10 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     useFlushSync: false,
   })
   // Recalculate the estimated heights when a reason line appears or disappears.
-  const heights = [...withReason].join(' ')
+  const heights = [...idsWithReason].join(' ')
   useLayoutEffect(() => {
-    if (!wraps) virtualizer.measure()
-  }, [virtualizer, heights, wraps])
+    if (!hasWrappingColumn) virtualizer.measure()
+  }, [virtualizer, heights, hasWrappingColumn])
 
   // Scroll to the top when the query changes. Use `scrollOffset`, because reading `scrollTop` forces a layout.
   useLayoutEffect(() => {
@@ -127,12 +127,12 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     [setActive, onActive],
   )
 
-  const spare = (OVERSCAN_ROWS + 1) * rowHeight
+  const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
   // Keep full content for rows rendered before the fast scroll, and for wrapping rows, whose height would change.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
-    wraps ||
-    (start > fastScrollStart - spare && start < fastScrollStart + height + spare)
+    hasWrappingColumn ||
+    (start > fastScrollStart - overscanPx && start < fastScrollStart + height + overscanPx)
   const items = virtualizer.getVirtualItems()
   return (
     <tbody
@@ -161,7 +161,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
             selectable={selected !== null}
             selected={selected?.has(id) ?? false}
             active={keys.activeId === id}
-            measure={wraps ? virtualizer.measureElement : undefined}
+            measure={hasWrappingColumn ? virtualizer.measureElement : undefined}
             onToggle={props.onToggle}
             inPane={props.paneId === id}
             onActive={activate}

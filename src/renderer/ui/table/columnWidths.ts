@@ -48,15 +48,18 @@ export function columnWidths<Row>(
   const spare = Math.max(0, available - sum(columns.map(({ width }) => width)))
   const requested = columns.map(({ width }, index) => (preferred[index] ?? width) - width)
   const share = Math.min(1, spare / Math.max(1, sum(requested)))
-  const left = spare - share * sum(requested)
+  const unusedWidth = spare - share * sum(requested)
   const isFlexible = ({ grow, characters }: Sized<Row>): boolean => grow === true && characters === undefined
   const flexibleCount = columns.filter(isFlexible).length
-  const extra = flexibleCount > 0 ? 0 : Math.min(MAX_EXTRA_WIDTH_PX, left / Math.max(1, columns.length))
+  const extra =
+    flexibleCount > 0 ? 0 : Math.min(MAX_EXTRA_WIDTH_PX, unusedWidth / Math.max(1, columns.length))
   const widths = columns.map(
     (column, index) =>
-      column.width + share * (requested[index] ?? 0) + (isFlexible(column) ? left / flexibleCount : extra),
+      column.width +
+      share * (requested[index] ?? 0) +
+      (isFlexible(column) ? unusedWidth / flexibleCount : extra),
   )
-  return { widths, left: flexibleCount > 0 ? 0 : left - extra * columns.length }
+  return { widths, left: flexibleCount > 0 ? 0 : unusedWidth - extra * columns.length }
 }
 
 export interface TableLayout<Row> {
@@ -79,7 +82,7 @@ export function tableLayout<Row>(
 ): TableLayout<Row> {
   const requested = new Map(columns.map(({ id }, index) => [id, preferred[index] ?? 0]))
   // Showing full names takes priority over sparklines.
-  const named = columns.map((column) =>
+  const adjustedColumns = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
       ? {
           ...column,
@@ -87,13 +90,13 @@ export function tableLayout<Row>(
         }
       : column,
   )
-  const fitting = fittingColumns(named, available)
-  const shown = widestColumns(named, available).filter(({ id }) => fitting.has(id))
-  const wide = shown.map(({ id, width }) => Math.max(width, requested.get(id) ?? 0))
+  const fitting = fittingColumns(adjustedColumns, available)
+  const shown = widestColumns(adjustedColumns, available).filter(({ id }) => fitting.has(id))
+  const targetWidths = shown.map(({ id, width }) => Math.max(width, requested.get(id) ?? 0))
   return {
     shown,
     dropped: new Set(columns.flatMap(({ id }) => (fitting.has(id) ? [] : [id]))),
-    ...columnWidths(shown, wide, available),
+    ...columnWidths(shown, targetWidths, available),
   }
 }
 
@@ -102,7 +105,7 @@ export function tableLayout<Row>(
  * @param checkboxWidth null if there is no checkbox column
  */
 export function gridTracks(
-  { shown, widths, left }: Pick<TableLayout<never>, 'shown' | 'widths' | 'left'>,
+  { shown, widths, left: unusedWidth }: Pick<TableLayout<never>, 'shown' | 'widths' | 'left'>,
   checkboxWidth: number | null,
   hasMenu: boolean,
 ): string {
@@ -114,6 +117,6 @@ export function gridTracks(
     // The widest column shrinks to make room for a scrollbar.
     return index === widest ? `minmax(${(shown[index]?.width ?? 0) + edges}px, 1fr)` : `${width + edges}px`
   })
-  tracks.splice(hasMenu ? -1 : tracks.length, 0, `${left}px`)
+  tracks.splice(hasMenu ? -1 : tracks.length, 0, `${unusedWidth}px`)
   return [...(checkboxWidth === null ? [] : [`${checkboxWidth}px`]), ...tracks].join(' ')
 }

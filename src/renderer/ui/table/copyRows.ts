@@ -5,9 +5,9 @@ import classes from './DataTable.module.css'
 export function copyRows(event: ClipboardEvent): void {
   const selection = getSelection()
   if (selection === null || selection.rangeCount === 0) return
-  const marked = selection.getRangeAt(0).cloneContents()
-  const rows = marked.querySelectorAll('tr')
-  const lines = [...(rows.length === 0 ? [marked] : rows)].map((row) =>
+  const selectedContent = selection.getRangeAt(0).cloneContents()
+  const rows = selectedContent.querySelectorAll('tr')
+  const lines = [...(rows.length === 0 ? [selectedContent] : rows)].map((row) =>
     [...row.querySelectorAll(`:is(td, th):not(.${classes.tick})`)].map((cell) => cell.textContent),
   )
   if (lines.every((cells) => cells.length < 2)) return

@@ -1,5 +1,5 @@
 // Builds a facet's sorted options with their counts. Selected values are listed even if no row has them.
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { FacetOption } from '../FacetGroup.tsx'
 import type { Facet } from './column.ts'
 import type { TableModel } from './useTableModel.ts'
@@ -24,8 +24,8 @@ function buildOptions<Row>(
   selected: readonly string[],
 ): readonly FacetOption[] {
   const rank = (value: string): number => {
-    const at = order?.indexOf(value) ?? -1
-    return at < 0 ? Number.MAX_SAFE_INTEGER : at
+    const index = order?.indexOf(value) ?? -1
+    return index < 0 ? Number.MAX_SAFE_INTEGER : index
   }
   return [...new Set([...counts.keys(), ...selected])]
     .sort((a, b) => rank(a) - rank(b) || byName(a, b))

@@ -10,15 +10,15 @@ export function widestColumns<Row>(
   return available <= 0 || widthOf(wide) <= available ? wide : columns
 }
 
-type Fitting = Pick<Column<never>, 'id' | 'width' | 'priority'>
+type ColumnSize = Pick<Column<never>, 'id' | 'width' | 'priority'>
 
 /**
  * @param columns in display order
  * @param available the total width in pixels. With 0 (not measured yet), all columns fit.
  * @returns the IDs of the columns that fit
  */
-export function fittingColumns(columns: readonly Fitting[], available: number): ReadonlySet<string> {
-  const next = droppable(columns)
+export function fittingColumns(columns: readonly ColumnSize[], available: number): ReadonlySet<string> {
+  const next = findColumnToDrop(columns)
   const doesFit = available <= 0 || widthOf(columns) <= available
   if (doesFit || next === undefined) return new Set(columns.map((column) => column.id))
   return fittingColumns(
@@ -27,11 +27,11 @@ export function fittingColumns(columns: readonly Fitting[], available: number): 
   )
 }
 
-const widthOf = (columns: readonly Fitting[]): number =>
+const widthOf = (columns: readonly ColumnSize[]): number =>
   columns.reduce((sum, column) => sum + column.width, 0)
 
 /** The last column with the highest priority number, or undefined if no column can be dropped. */
-function droppable(columns: readonly Fitting[]): Fitting | undefined {
+function findColumnToDrop(columns: readonly ColumnSize[]): ColumnSize | undefined {
   const highest = Math.max(0, ...columns.map((column) => column.priority ?? 0))
   return highest === 0 ? undefined : columns.findLast((column) => column.priority === highest)
 }

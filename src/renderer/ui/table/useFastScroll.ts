@@ -30,7 +30,7 @@ export function isScrollingFast(steps: readonly ScrollSample[], wasFast: boolean
 
 /** The scroll offset at which fast scrolling started, or null if the list is not scrolling fast. */
 export function useFastScroll(scroller: RefObject<HTMLElement | null>): number | null {
-  const [from, setFrom] = useState<number | null>(null)
+  const [startOffset, setStartOffset] = useState<number | null>(null)
   useEffect(() => {
     const element = scroller.current
     if (element === null) return undefined
@@ -38,21 +38,21 @@ export function useFastScroll(scroller: RefObject<HTMLElement | null>): number |
     let idleTimer: ReturnType<typeof setTimeout> | undefined
     let isFast = false
     const onScroll = (): void => {
-      const before = steps.at(-1)?.top ?? 0
+      const previousTop = steps.at(-1)?.top ?? 0
       steps = [...steps.slice(-5), { top: element.scrollTop, at: performance.now() }]
       if (isScrollingFast(steps, isFast) !== isFast) {
         isFast = !isFast
-        setFrom(isFast ? before : null)
+        setStartOffset(isFast ? previousTop : null)
       }
-      const moved = steps
+      const currentSteps = steps
       clearTimeout(idleTimer)
       // A slow frame can delay the next scroll event past the timeout, so wait for one more frame.
-      idleTimer = setTimeout(() => requestAnimationFrame(() => steps === moved && onIdle()), IDLE_MS)
+      idleTimer = setTimeout(() => requestAnimationFrame(() => steps === currentSteps && onIdle()), IDLE_MS)
     }
     const onIdle = (): void => {
       steps = []
       isFast = false
-      setFrom(null)
+      setStartOffset(null)
     }
     // The capture phase runs before new rows render. After that, reading `scrollTop` would force a layout.
     element.addEventListener('scroll', onScroll, true)
@@ -61,5 +61,5 @@ export function useFastScroll(scroller: RefObject<HTMLElement | null>): number |
       element.removeEventListener('scroll', onScroll, true)
     }
   }, [scroller])
-  return from
+  return startOffset
 }

@@ -36,10 +36,10 @@ export function useRowSelection(input: RowSelectionInput): RowSelection {
   }, [])
   const toggleAll = useCallback(() => {
     const { ids, selected, onChange } = latest.current
-    const areAll = ids.every((id) => selected.has(id))
+    const areAllSelected = ids.every((id) => selected.has(id))
     const next = new Set(selected)
     for (const id of ids) {
-      if (areAll) next.delete(id)
+      if (areAllSelected) next.delete(id)
       else next.add(id)
     }
     onChange(next)

@@ -27,28 +27,31 @@ const STATIC_SOURCE: SortSource = { get: () => null, subscribe: () => () => {} }
 export function useTableModel<Row extends object>(input: TableModelInput<Row>): TableModel<Row> {
   const { rows, columns, facets, rowName, parentName, state } = input
   const textOf = useMemo(() => createSearchTextGetter(columns, rowName), [columns, rowName])
-  const named = useMemo(() => sortedBy(rows, rowName), [rows, rowName])
+  const rowsByName = useMemo(() => sortedBy(rows, rowName), [rows, rowName])
   usePrecomputedSearchText(rows, textOf, facets)
   const filterKey = JSON.stringify([state.filter, state.facets])
-  const found = useMemo(
-    () => filterRows(named, textOf, facets, state),
+  const filtered = useMemo(
+    () => filterRows(rowsByName, textOf, facets, state),
     // oxlint-disable-next-line react/exhaustive-deps -- sorting and selection do not affect filtering
-    [named, textOf, facets, filterKey],
+    [rowsByName, textOf, facets, filterKey],
   )
-  const sorted = columns.find(({ id }) => id === state.sort.column)
-  const { get, subscribe } = sorted?.sortSource ?? STATIC_SOURCE
+  const sortColumn = columns.find(({ id }) => id === state.sort.column)
+  const { get, subscribe } = sortColumn?.sortSource ?? STATIC_SOURCE
   const sortSourceValue = useSyncExternalStore(subscribe, get)
   const { descending } = state.sort
-  const inOrder = useMemo(
-    () => (sorted?.sortBy === undefined ? found.rows : sortedBy(found.rows, sorted.sortBy, descending)),
+  const sortedRows = useMemo(
+    () =>
+      sortColumn?.sortBy === undefined
+        ? filtered.rows
+        : sortedBy(filtered.rows, sortColumn.sortBy, descending),
     // oxlint-disable-next-line react/exhaustive-deps -- `sortBy` reads the external sort source
-    [found, sorted, descending, sortSourceValue],
+    [filtered, sortColumn, descending, sortSourceValue],
   )
   const ordered = useMemo(
-    () => (parentName === undefined ? inOrder : nested(inOrder, rowName, parentName)),
-    [inOrder, rowName, parentName],
+    () => (parentName === undefined ? sortedRows : nestChildRows(sortedRows, rowName, parentName)),
+    [sortedRows, rowName, parentName],
   )
-  const counts = useMemo(() => createFacetCounter(found), [found])
+  const counts = useMemo(() => createFacetCounter(filtered), [filtered])
   return useMemo(() => ({ ordered, ...counts }), [ordered, counts])
 }
 
@@ -74,13 +77,15 @@ function usePrecomputedSearchText<Row>(
 }
 
 /** Moves each child row below its parent, if the parent is visible. */
-function nested<Row>(
+function nestChildRows<Row>(
   rows: readonly Row[],
   rowName: (row: Row) => string,
   parentName: (row: Row) => string | undefined,
 ): Row[] {
-  const tops = new Set(rows.filter((row) => parentName(row) === undefined).map(rowName))
-  const groups = Map.groupBy(rows, (row) => (tops.has(parentName(row) ?? '') ? parentName(row) : undefined))
+  const topLevelNames = new Set(rows.filter((row) => parentName(row) === undefined).map(rowName))
+  const groups = Map.groupBy(rows, (row) =>
+    topLevelNames.has(parentName(row) ?? '') ? parentName(row) : undefined,
+  )
   return (groups.get(undefined) ?? []).flatMap((row) => [row, ...(groups.get(rowName(row)) ?? [])])
 }
 
@@ -103,16 +108,16 @@ export function filterRows<Row extends object>(
       .map((facet) => createFacetMatcher(facet, word))
     return (row: Row) => textOf(row).includes(word) || searched.some((matches) => matches(row))
   })
-  const chosen = facets.flatMap((facet) => {
-    const wanted = state.facets[facet.id]
-    return wanted === undefined ? [] : { id: facet.id, has: withOneOf(facet, wanted) }
+  const activeFacets = facets.flatMap((facet) => {
+    const selectedValues = state.facets[facet.id]
+    return selectedValues === undefined ? [] : { id: facet.id, has: createValueFilter(facet, selectedValues) }
   })
   const shown: Row[] = []
-  const withoutFacet = new Map(chosen.map(({ id }): [string, Row[]] => [id, []]))
+  const withoutFacet = new Map(activeFacets.map(({ id }): [string, Row[]] => [id, []]))
   for (const row of tests.reduce((left, test) => left.filter(test), rows)) {
-    const lacking = chosen.filter(({ has }) => !has(row))
-    if (lacking.length === 0) shown.push(row)
-    else if (lacking.length === 1) withoutFacet.get(lacking[0]?.id ?? '')?.push(row)
+    const unmatchedFacets = activeFacets.filter(({ has }) => !has(row))
+    if (unmatchedFacets.length === 0) shown.push(row)
+    else if (unmatchedFacets.length === 1) withoutFacet.get(unmatchedFacets[0]?.id ?? '')?.push(row)
   }
   return { rows: shown, withoutFacet }
 }
@@ -120,10 +125,10 @@ export function filterRows<Row extends object>(
 const toArray = (values: string | readonly string[]): readonly string[] =>
   typeof values === 'string' ? [values] : values
 
-const withOneOf =
-  <Row>({ of }: Facet<Row>, wanted: readonly string[]) =>
+const createValueFilter =
+  <Row>({ of }: Facet<Row>, selectedValues: readonly string[]) =>
   (row: Row): boolean =>
-    toArray(of(row)).some((value) => wanted.includes(value))
+    toArray(of(row)).some((value) => selectedValues.includes(value))
 
 /** Many rows share a few values, so matches are cached per value. */
 function createFacetMatcher<Row>({ of }: Facet<Row>, word: string): (row: Row) => boolean {
@@ -160,15 +165,15 @@ function createFacetCounter<Row>({
   withoutFacet,
 }: FilterResult<Row>): Pick<TableModel<Row>, 'countsOf' | 'totalOf'> {
   const cache = new Map<Facet<Row>, ReadonlyMap<string, number>>()
-  const others = ({ id }: Facet<Row>): readonly Row[] => withoutFacet.get(id) ?? []
+  const getExcludedRows = ({ id }: Facet<Row>): readonly Row[] => withoutFacet.get(id) ?? []
   return {
-    totalOf: (facet) => rows.length + others(facet).length,
+    totalOf: (facet) => rows.length + getExcludedRows(facet).length,
     countsOf: (facet) => {
       const cached = cache.get(facet)
       if (cached !== undefined) return cached
       const counts = new Map<string, number>()
-      for (const some of [rows, others(facet)])
-        for (const row of some) {
+      for (const group of [rows, getExcludedRows(facet)])
+        for (const row of group) {
           const values = facet.of(row)
           for (const value of typeof values === 'string' ? [values] : new Set(values))
             counts.set(value, (counts.get(value) ?? 0) + 1)

@@ -50,13 +50,13 @@ export function useTableState(
   const [params, setParams] = useState(() => (inUrl ? urlParams : new URLSearchParams()))
   // The router updates asynchronously, so rapid changes build on this ref instead.
   const latest = useRef(params)
-  const sent = useRef(new Set<string>())
+  const pendingUrls = useRef(new Set<string>())
 
   useEffect(() => {
     if (!inUrl) return
     const current = urlParams.toString()
-    if (current === latest.current.toString()) sent.current.clear()
-    else if (!sent.current.has(current)) {
+    if (current === latest.current.toString()) pendingUrls.current.clear()
+    else if (!pendingUrls.current.has(current)) {
       // The URL changed externally, through history navigation or a link.
       latest.current = urlParams
       // oxlint-disable-next-line react/set-state-in-effect -- synchronizes with the URL
@@ -71,7 +71,7 @@ export function useTableState(
       latest.current = next
       setParams(next)
       if (!inUrl) return
-      sent.current.add(next.toString())
+      pendingUrls.current.add(next.toString())
       setUrlParams(next, { replace: true, preventScrollReset: true })
     },
     [inUrl, setUrlParams],
@@ -80,10 +80,11 @@ export function useTableState(
   const facetKey = facetIds.join(' ')
   const setters = useMemo<TableStateSetters>(
     () => ({
-      setFilter: (filter) => change((next) => put(next, 'q', filter === '' ? [] : [filter])),
-      setSort: (sort) => change((next) => put(next, 'sort', [`${sort.descending ? '-' : ''}${sort.column}`])),
-      setFacet: (id, values) => change((next) => put(next, id, values)),
-      setSelected: (ids) => change((next) => put(next, 'sel', [...ids])),
+      setFilter: (filter) => change((next) => setParamValues(next, 'q', filter === '' ? [] : [filter])),
+      setSort: (sort) =>
+        change((next) => setParamValues(next, 'sort', [`${sort.descending ? '-' : ''}${sort.column}`])),
+      setFacet: (id, values) => change((next) => setParamValues(next, id, values)),
+      setSelected: (ids) => change((next) => setParamValues(next, 'sel', [...ids])),
       showAll: () =>
         change((next) => {
           for (const name of ['q', ...facetKey.split(' ')]) next.delete(name)
@@ -102,7 +103,7 @@ export function useTableState(
   return [state, setters]
 }
 
-function put(params: URLSearchParams, name: string, values: readonly string[]): void {
+function setParamValues(params: URLSearchParams, name: string, values: readonly string[]): void {
   params.delete(name)
   for (const value of values) params.append(name, value)
 }

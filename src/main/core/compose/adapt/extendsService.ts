@@ -3,7 +3,7 @@ import { isMap, isNode, isSeq, Pair, Scalar, type YAMLMap } from 'yaml'
 import { folderOf, foldersOf, joinPath, rebaseService } from './relativePaths.ts'
 import { getMergeTag, resolveMergeTags } from './resetTags.ts'
 import type { RuleContext, AdaptContext } from './ruleContext.ts'
-import { targetOf } from './service/mount.ts'
+import { targetOf } from './service/parseMount.ts'
 import {
   dropKey,
   hasKey,

@@ -2,7 +2,7 @@
 // relative to the first file's folder, so they must be rebased.
 import { isMap, isSeq, type YAMLMap } from 'yaml'
 import type { RuleContext } from './ruleContext.ts'
-import { splitMount } from './service/mount.ts'
+import { splitMount } from './service/parseMount.ts'
 import { pairOf, seqIn, textIn, textOf, plainScalar } from './yamlNodes.ts'
 
 /** The base folder for this file's relative paths, before and after merging. */

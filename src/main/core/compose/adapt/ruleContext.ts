@@ -8,7 +8,7 @@ import type {
   StackFile,
   StackSource,
 } from '../../../../shared/model/stack.ts'
-import { substitute } from '../load/template.ts'
+import { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from './yamlFile.ts'
 import { pairOf } from './yamlNodes.ts'

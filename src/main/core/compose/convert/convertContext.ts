@@ -41,7 +41,7 @@ export const withStackLabel = (
 ): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
 
 /** Like Go's `omitempty` in the CLI: omits the field if it is empty, zero or false. */
-export function unlessEmpty(key: string, value: unknown): Record<string, unknown> {
+export function fieldIfNotEmpty(key: string, value: unknown): Record<string, unknown> {
   const empty =
     value === undefined ||
     value === null ||

@@ -1,6 +1,6 @@
 // Converts `deploy` and `restart`: mode, placement, resources, and update and restart policies.
 import type { ComposeResources, ComposeService, ComposeUpdateConfig } from '../composeFile.ts'
-import { type ConvertContext, ifDefined, type Json, type Path, unlessEmpty } from './convertContext.ts'
+import { type ConvertContext, ifDefined, type Json, type Path, fieldIfNotEmpty } from './convertContext.ts'
 
 /** Builds Spec.Mode. */
 export function modeOf(context: ConvertContext, service: ComposeService): Json {
@@ -47,9 +47,9 @@ export const updateConfigOf = (config: ComposeUpdateConfig | undefined): Json | 
     ? undefined
     : {
         Parallelism: config.parallelism ?? 1,
-        ...unlessEmpty('Delay', config.delay),
-        ...unlessEmpty('FailureAction', config.failure_action),
-        ...unlessEmpty('Monitor', config.monitor),
+        ...fieldIfNotEmpty('Delay', config.delay),
+        ...fieldIfNotEmpty('FailureAction', config.failure_action),
+        ...fieldIfNotEmpty('Monitor', config.monitor),
         MaxFailureRatio: asFloat32(config.max_failure_ratio ?? 0),
         Order: config.order ?? '',
       }
@@ -73,14 +73,14 @@ export function resourcesOf(context: ConvertContext, service: ComposeService): J
       'Limits',
       limits && {
         ...convertCpuAndMemory(context, service, limits, [...path, 'limits']),
-        ...unlessEmpty('Pids', limits.pids),
+        ...fieldIfNotEmpty('Pids', limits.pids),
       },
     ),
     ...ifDefined(
       'Reservations',
       reservations && {
         ...convertCpuAndMemory(context, service, reservations, [...path, 'reservations']),
-        ...unlessEmpty('GenericResources', (reservations.generic_resources ?? []).map(genericOf)),
+        ...fieldIfNotEmpty('GenericResources', (reservations.generic_resources ?? []).map(genericOf)),
       },
     ),
   }
@@ -101,7 +101,7 @@ function convertCpuAndMemory(
     )
     return {}
   }
-  return { ...unlessEmpty('NanoCPUs', nano), ...unlessEmpty('MemoryBytes', resources.memory) }
+  return { ...fieldIfNotEmpty('NanoCPUs', nano), ...fieldIfNotEmpty('MemoryBytes', resources.memory) }
 }
 
 const genericOf = ({
@@ -109,7 +109,12 @@ const genericOf = ({
 }: NonNullable<ComposeResources['generic_resources']>[number]): Json =>
   spec === undefined
     ? {}
-    : { DiscreteResourceSpec: { ...unlessEmpty('Kind', spec.kind), ...unlessEmpty('Value', spec.value) } }
+    : {
+        DiscreteResourceSpec: {
+          ...fieldIfNotEmpty('Kind', spec.kind),
+          ...fieldIfNotEmpty('Value', spec.value),
+        },
+      }
 
 /** Converts a value such as `0.5` to billionths of a CPU. Returns an error phrase if it is invalid. */
 export function nanoCpus(text: string): number | string {
@@ -125,7 +130,7 @@ export function restartPolicyOf(context: ConvertContext, service: ComposeService
   const policy = service.deploy?.restart_policy
   if (policy !== undefined) {
     return {
-      ...unlessEmpty('Condition', policy.condition),
+      ...fieldIfNotEmpty('Condition', policy.condition),
       ...ifDefined('Delay', policy.delay),
       ...ifDefined('MaxAttempts', policy.max_attempts),
       ...ifDefined('Window', policy.window),
@@ -169,27 +174,27 @@ const toUint64 = (count: number): number => (count < 0 ? Math.min(2 ** 64 + coun
 export function placementOf(service: ComposeService): Json {
   const { constraints, preferences, max_replicas_per_node: maxReplicas } = service.deploy?.placement ?? {}
   return {
-    ...unlessEmpty('Constraints', constraints),
-    ...unlessEmpty(
+    ...fieldIfNotEmpty('Constraints', constraints),
+    ...fieldIfNotEmpty(
       'Preferences',
       (preferences ?? []).map(({ spread }) => ({ Spread: { SpreadDescriptor: spread ?? '' } })),
     ),
-    ...unlessEmpty('MaxReplicas', maxReplicas),
+    ...fieldIfNotEmpty('MaxReplicas', maxReplicas),
   }
 }
 
 /** Builds Spec.EndpointSpec, sorted by published port. */
 export const endpointOf = (service: ComposeService): Json => ({
-  ...unlessEmpty('Mode', service.deploy?.endpoint_mode?.toLowerCase()),
-  ...unlessEmpty(
+  ...fieldIfNotEmpty('Mode', service.deploy?.endpoint_mode?.toLowerCase()),
+  ...fieldIfNotEmpty(
     'Ports',
     (service.ports ?? [])
       .toSorted((a, b) => a.published - b.published)
       .map((port) => ({
-        ...unlessEmpty('Protocol', port.protocol),
-        ...unlessEmpty('TargetPort', port.target),
-        ...unlessEmpty('PublishedPort', port.published),
-        ...unlessEmpty('PublishMode', port.mode),
+        ...fieldIfNotEmpty('Protocol', port.protocol),
+        ...fieldIfNotEmpty('TargetPort', port.target),
+        ...fieldIfNotEmpty('PublishedPort', port.published),
+        ...fieldIfNotEmpty('PublishMode', port.mode),
       })),
   ),
 })

@@ -10,7 +10,7 @@ import {
   type Path,
   scopedName,
   sortedBy,
-  unlessEmpty,
+  fieldIfNotEmpty,
 } from './convertContext.ts'
 
 export type ObjectKind = 'secret' | 'config'
@@ -43,8 +43,8 @@ function objectBody(stack: string, name: string, object: ComposeFileObject): Jso
     Name: name,
     Labels: withStackLabel(object.labels, stack),
     ...(driver === undefined
-      ? unlessEmpty('Data', base64(object.data))
-      : { Driver: { Name: driver, ...unlessEmpty('Options', object.driver_opts) } }),
+      ? fieldIfNotEmpty('Data', base64(object.data))
+      : { Driver: { Name: driver, ...fieldIfNotEmpty('Options', object.driver_opts) } }),
     ...(nonEmpty(object.template_driver) === undefined
       ? {}
       : { Templating: { Name: object.template_driver } }),

@@ -8,7 +8,7 @@ import {
   nonEmpty,
   withStackLabel,
   sortedBy,
-  unlessEmpty,
+  fieldIfNotEmpty,
 } from './convertContext.ts'
 
 const implicitDefault: ComposeNetwork = {}
@@ -68,7 +68,7 @@ function ipamOf({ ipam }: ComposeNetwork): Json | null {
   return {
     Driver: driver,
     Options: null,
-    Config: pools.length === 0 ? null : pools.map(({ subnet }) => unlessEmpty('Subnet', subnet)),
+    Config: pools.length === 0 ? null : pools.map(({ subnet }) => fieldIfNotEmpty('Subnet', subnet)),
   }
 }
 
@@ -90,8 +90,8 @@ export function convertAttachments(context: ConvertContext, service: ComposeServ
     const aliases = [...(use?.aliases ?? []), ...(isPredefined(target) ? [] : [service.name])]
     attached.push({
       Target: target,
-      ...unlessEmpty('Aliases', aliases),
-      ...unlessEmpty('DriverOpts', use?.driver_opts),
+      ...fieldIfNotEmpty('Aliases', aliases),
+      ...fieldIfNotEmpty('DriverOpts', use?.driver_opts),
     })
   }
   return sortedBy(attached, ({ Target }) => Target)

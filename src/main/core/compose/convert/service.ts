@@ -7,7 +7,7 @@ import type {
   ComposeHealthcheck,
   NullableMapping,
 } from '../composeFile.ts'
-import { containerFields, healthcheckFields } from '../load/service.ts'
+import { containerFields, healthcheckFields } from '../load/serviceFields.ts'
 import {
   type ConvertContext,
   engineName,
@@ -15,7 +15,7 @@ import {
   type Json,
   nonEmpty,
   withStackLabel,
-  unlessEmpty,
+  fieldIfNotEmpty,
   sortedBy,
   isApiAtLeast,
   imageLabel,
@@ -41,8 +41,8 @@ export function serviceSpec(context: ConvertContext, service: ComposeService): J
       ...ifDefined(
         'LogDriver',
         service.logging && {
-          ...unlessEmpty('Name', service.logging.driver),
-          ...unlessEmpty('Options', service.logging.options),
+          ...fieldIfNotEmpty('Name', service.logging.driver),
+          ...fieldIfNotEmpty('Options', service.logging.options),
         },
       ),
       ForceUpdate: 0,
@@ -59,20 +59,20 @@ function containerSpec(context: ConvertContext, service: ComposeService): Json {
     Image: imageOf(context, service),
     Labels: withStackLabel(service.labels, context.stack),
     ...containerFields.toEngine(service),
-    ...unlessEmpty('Env', environmentOf(service.environment)),
+    ...fieldIfNotEmpty('Env', environmentOf(service.environment)),
     Privileges: {
       CredentialSpec: credentialSpec(context, service),
       SELinuxContext: null,
       ...(isApiAtLeast(context.apiVersion, '1.44') ? { NoNewPrivileges: false } : {}),
     },
-    ...unlessEmpty('Mounts', mountsOf(context, service)),
+    ...fieldIfNotEmpty('Mounts', mountsOf(context, service)),
     ...ifDefined('Healthcheck', healthcheckOf(context, service)),
-    ...unlessEmpty('Hosts', hostsOf(service.extra_hosts ?? [])),
+    ...fieldIfNotEmpty('Hosts', hostsOf(service.extra_hosts ?? [])),
     ...ifDefined('DNSConfig', dnsOf(service)),
-    ...unlessEmpty('Secrets', convertObjectReferences(context, service, 'secret')),
-    ...unlessEmpty('Configs', convertObjectReferences(context, service, 'config')),
+    ...fieldIfNotEmpty('Secrets', convertObjectReferences(context, service, 'secret')),
+    ...fieldIfNotEmpty('Configs', convertObjectReferences(context, service, 'config')),
     ...capabilitiesOf(service),
-    ...unlessEmpty('Ulimits', ulimitsOf(service)),
+    ...fieldIfNotEmpty('Ulimits', ulimitsOf(service)),
   }
 }
 
@@ -127,7 +127,7 @@ const hostsOf = (hosts: readonly string[]): string[] =>
 const dnsOf = ({ dns, dns_search: search }: ComposeService): Json | undefined =>
   dns === undefined && search === undefined
     ? undefined
-    : { ...unlessEmpty('Nameservers', dns), ...unlessEmpty('Search', search) }
+    : { ...fieldIfNotEmpty('Nameservers', dns), ...fieldIfNotEmpty('Search', search) }
 
 const ulimitsOf = ({ ulimits }: ComposeService): Json[] =>
   sortedBy(
@@ -139,7 +139,7 @@ const ulimitsOf = ({ ulimits }: ComposeService): Json[] =>
 function capabilitiesOf({ cap_add: added = [], cap_drop: dropped = [] }: ComposeService): Json {
   const add = normalizeCapabilities(added)
   const drop = normalizeCapabilities(dropped).filter((name) => !add.includes(name))
-  return { ...unlessEmpty('CapabilityAdd', add), ...unlessEmpty('CapabilityDrop', drop) }
+  return { ...fieldIfNotEmpty('CapabilityAdd', add), ...fieldIfNotEmpty('CapabilityDrop', drop) }
 }
 
 /** ALL replaces all other entries. RESET applies only to service updates and is ignored in a file. */
@@ -236,10 +236,10 @@ function mountOf(context: ConvertContext, mount: ComposeMount): Json {
   const volume = context.file.volumes[mount.source ?? '']
   return {
     Type: mount.type,
-    ...unlessEmpty('Source', sourceOf(context, mount, volume)),
-    ...unlessEmpty('Target', mount.target),
-    ...unlessEmpty('ReadOnly', mount.read_only),
-    ...unlessEmpty('Consistency', mount.consistency),
+    ...fieldIfNotEmpty('Source', sourceOf(context, mount, volume)),
+    ...fieldIfNotEmpty('Target', mount.target),
+    ...fieldIfNotEmpty('ReadOnly', mount.read_only),
+    ...fieldIfNotEmpty('Consistency', mount.consistency),
     ...optionsOf(context, mount, volume),
   }
 }
@@ -255,12 +255,12 @@ function optionsOf({ stack }: ConvertContext, mount: ComposeMount, volume: Compo
     case 'bind':
       return ifDefined(
         'BindOptions',
-        mount.bind === undefined ? undefined : unlessEmpty('Propagation', mount.bind.propagation),
+        mount.bind === undefined ? undefined : fieldIfNotEmpty('Propagation', mount.bind.propagation),
       )
     case 'tmpfs':
       return ifDefined(
         'TmpfsOptions',
-        mount.tmpfs === undefined ? undefined : unlessEmpty('SizeBytes', mount.tmpfs.size),
+        mount.tmpfs === undefined ? undefined : fieldIfNotEmpty('SizeBytes', mount.tmpfs.size),
       )
     case 'cluster':
       return { ClusterOptions: {} }
@@ -275,8 +275,8 @@ function optionsOf({ stack }: ConvertContext, mount: ComposeMount, volume: Compo
 /** Labels and the driver are not sent for external volumes. */
 function volumeOptions(stack: string, mount: ComposeMount, volume: ComposeVolume): Json {
   const baseOptions = {
-    ...unlessEmpty('NoCopy', mount.volume?.nocopy),
-    ...unlessEmpty('Subpath', mount.volume?.subpath),
+    ...fieldIfNotEmpty('NoCopy', mount.volume?.nocopy),
+    ...fieldIfNotEmpty('Subpath', mount.volume?.subpath),
   }
   if (volume.external === true) return baseOptions
   const driver = nonEmpty(volume.driver)
@@ -285,6 +285,11 @@ function volumeOptions(stack: string, mount: ComposeMount, volume: ComposeVolume
     Labels: withStackLabel(volume.labels, stack),
     ...(driver === undefined && volume.driver_opts === undefined
       ? {}
-      : { DriverConfig: { ...unlessEmpty('Name', driver), ...unlessEmpty('Options', volume.driver_opts) } }),
+      : {
+          DriverConfig: {
+            ...fieldIfNotEmpty('Name', driver),
+            ...fieldIfNotEmpty('Options', volume.driver_opts),
+          },
+        }),
   }
 }

@@ -116,7 +116,7 @@ export function sameValue(a: unknown, b: unknown): boolean {
   return (a ?? null) === (b ?? null)
 }
 
-const sameImage = (live: Json, desired: Json): boolean => labelOf(live) === labelOf(desired)
+const sameImage = (live: Json, desired: Json): boolean => getImageLabel(live) === getImageLabel(desired)
 
 const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -126,7 +126,7 @@ const objectAt = (value: Json, key: string): Json => {
 }
 
 /** The image as written in the last deployed file. Empty if the service is not part of a stack. */
-const labelOf = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
+const getImageLabel = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
 export const imageOf = (spec: Json): string =>
   asString(objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
 function forceUpdateOf(spec: Json): number {

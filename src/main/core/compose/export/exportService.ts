@@ -19,7 +19,7 @@ import type {
   LiveUpdateConfig,
   LiveContainer,
 } from './liveSchemas.ts'
-import { containerFields, healthcheckFields } from '../load/service.ts'
+import { containerFields, healthcheckFields } from '../load/serviceFields.ts'
 import { exportMounts } from './exportMounts.ts'
 import { stripStackPrefix } from './names.ts'
 import { exportCredentialSpec, exportObjectReferences } from './exportFileObjects.ts'

@@ -1,10 +1,10 @@
 // Substitutes variables in a tree's values (never its keys) and converts each result to the expected type.
 import { assertNever } from '../../../../shared/errors.ts'
 import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
-import { joinWithOr, typeLabels } from '../../../../shared/compose/shape.ts'
+import { joinWithOr, typeLabels } from '../../../../shared/compose/schemaShapes.ts'
 import { parseDecimal } from './units.ts'
 import type { Path, Problems } from './problems.ts'
-import { substitute } from './template.ts'
+import { substitute } from './substituteVariables.ts'
 import type { Entry, Leaf, MapTree, Span, Tree } from './tree.ts'
 import { placeOf } from './tree.ts'
 import type { Variables } from './variables.ts'

@@ -1,6 +1,6 @@
 // Merges files as `docker stack deploy` does. Services are merged key by key, and other objects are replaced.
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
-import { mergeService } from './service.ts'
+import { mergeService } from './serviceFields.ts'
 
 /** Later files take precedence. */
 export function mergeFiles(files: readonly [ComposeFile, ...(readonly ComposeFile[])]): ComposeFile {

@@ -14,7 +14,7 @@ const MAX_NESTING_DEPTH = 200
  * double-encoded dash or umlaut.
  */
 // oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
-const forbidden = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
+const forbiddenCharacters = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
 
 /** Reports a problem and returns null if the text is not a valid YAML mapping. */
 export function readYaml(source: SourceText, problems: Problems): MapTree | null {
@@ -24,7 +24,7 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
     problems.error('yaml', [], source.place(tooDeepIndex, tooDeepIndex + 1), message, hint)
     return null
   }
-  const controlIndex = source.text.search(forbidden)
+  const controlIndex = source.text.search(forbiddenCharacters)
   if (controlIndex !== -1) {
     problems.error(
       'notText',

@@ -1,5 +1,10 @@
 // Checks a node's type against the schema and builds the messages for mismatches.
-import { joinWithOr, type ScalarShape, type Shape, typeLabels } from '../../../../shared/compose/shape.ts'
+import {
+  joinWithOr,
+  type ScalarShape,
+  type Shape,
+  typeLabels,
+} from '../../../../shared/compose/schemaShapes.ts'
 import { assertNever } from '../../../../shared/errors.ts'
 import { type Path, formatKeyPath } from '../load/problems.ts'
 import type { Leaf, Tree } from '../load/tree.ts'

@@ -7,7 +7,7 @@ import {
   type ScalarShape,
   type Shape,
   describeShape,
-} from '../../../../shared/compose/shape.ts'
+} from '../../../../shared/compose/schemaShapes.ts'
 import { assertNever } from '../../../../shared/errors.ts'
 import { parseGoDuration } from '../load/units.ts'
 import { type Path, formatKeyPath, type Problems } from '../load/problems.ts'

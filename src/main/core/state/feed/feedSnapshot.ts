@@ -93,10 +93,12 @@ export function withTasks(
 
 /** Copies start times from the previous poll, because Docker reports only a task's last state change. */
 function withStartTimes(tasks: readonly Task[], before: readonly Task[] = []): readonly Task[] {
-  const ran = new Map(before.flatMap(({ id, startedAt }) => (startedAt === null ? [] : [[id, startedAt]])))
-  if (ran.size === 0) return tasks
+  const startTimes = new Map(
+    before.flatMap(({ id, startedAt }) => (startedAt === null ? [] : [[id, startedAt]])),
+  )
+  if (startTimes.size === 0) return tasks
   return tasks.map((task) => {
-    const startedAt = task.startedAt ?? ran.get(task.id) ?? null
+    const startedAt = task.startedAt ?? startTimes.get(task.id) ?? null
     return startedAt === task.startedAt ? task : { ...task, startedAt }
   })
 }

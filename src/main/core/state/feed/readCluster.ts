@@ -7,7 +7,7 @@ import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { emptyClusterState } from '../clusterState.ts'
 import { readClusterInfo } from '../read/info.ts'
-import { retryIfStalled } from '../leaderless.ts'
+import { retryIfStalled } from '../leaderElection.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
 import { streamRawServices } from '../read/rawServices.ts'
@@ -57,9 +57,9 @@ export async function readCluster(
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const info = await retryIfStalled((each) => readClusterInfo(engine, each), signal)
-  const early = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
+  const earlyTasks = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
   // Prevents an unhandled rejection until the promise is awaited below.
-  early?.catch(() => {})
+  earlyTasks?.catch(() => {})
   const [nodes, { services, marks }, networks] = await Promise.all([
     listNodes(engine, signal),
     readServices(engine, signal),
@@ -79,13 +79,13 @@ export async function readCluster(
   }
   const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > LARGE_SWARM_TASKS
   const suspectTasks =
-    isSlow && early === null && !needsAll() ? await readSuspectTasks(engine, base, signal) : null
+    isSlow && earlyTasks === null && !needsAll() ? await readUnstableServiceTasks(engine, base, signal) : null
   if (suspectTasks !== null) {
     const snapshot = await runInSlices(withAllTasks(base, suspectTasks, now))
     return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks }
   }
   if (isSlow) await publishPreview()
-  const asked = early ?? requestAllTasks(engine, signal)
+  const asked = earlyTasks ?? requestAllTasks(engine, signal)
   const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
   const isLate = await Promise.race([
@@ -97,7 +97,7 @@ export async function readCluster(
 }
 
 /** Loads tasks only for services whose replica counts may be misleading. Null if there are too many services. */
-async function readSuspectTasks(
+async function readUnstableServiceTasks(
   engine: Engine,
   { state: { services, nodes }, exitsOf }: FeedSnapshot,
   signal: AbortSignal,

@@ -106,14 +106,14 @@ function countReplicas(service: Service, tasks: readonly Task[], context: Evalua
   const missing = desired - running
   const late = open.filter((slot) => !runs(slot) && isOverdue(slot[1], service, context)).length
   // A slot without a task has been waiting since the last service update.
-  const unseen = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
-  const isUnseenLate = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
+  const slotsWithoutTask = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
+  const isTaskCreationOverdue = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
   return {
     ...service,
     running,
     desired,
     completed,
-    overdue: Math.min(missing, late + (isUnseenLate ? unseen : 0)),
+    overdue: Math.min(missing, late + (isTaskCreationOverdue ? slotsWithoutTask : 0)),
   }
 }
 
@@ -153,12 +153,12 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
   const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
   // If the last task ran for a while, the wait started when it exited.
-  const waited = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
-  if (newest.phase === 'pending' && newest.error !== null) return waited > PLACEMENT_GRACE_MS
+  const waitedMs = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
+  if (newest.phase === 'pending' && newest.error !== null) return waitedMs > PLACEMENT_GRACE_MS
   if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)
     return true
-  if (newest.state === 'preparing') return waited > PULL_GRACE_MS
-  return waited > START_GRACE_MS + service.healthCheckMs
+  if (newest.state === 'preparing') return waitedMs > PULL_GRACE_MS
+  return waitedMs > START_GRACE_MS + service.healthCheckMs
 }
 
 /** Counts job tasks that are late to start. Gaps between tasks and image pulls are expected. */

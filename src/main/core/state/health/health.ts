@@ -5,7 +5,7 @@ import type { ClusterHealth, HealthReason } from '../../../../shared/model/clust
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
-import { sharedNames } from '../../../../shared/network/sharedNames.ts'
+import { sharedNames } from '../../../../shared/network/dnsNameConflicts.ts'
 import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'

@@ -2,7 +2,7 @@
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { NodeDisk } from '../../../../shared/model/nodeLink.ts'
-import { defaultPruneOptions } from '../../../../shared/storage/freeSpace.ts'
+import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
 import type { ClusterState } from '../clusterState.ts'
 
 export interface ResourcePressure {

@@ -252,7 +252,7 @@ function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
     (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
   // A service that was crashing within seconds has recovered once it runs for a minute or more.
-  const longest = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
-  const quiet = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longest))
-  return isDense && now - last.at < quiet
+  const longestRunMs = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
+  const recoveryMs = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longestRunMs))
+  return isDense && now - last.at < recoveryMs
 }

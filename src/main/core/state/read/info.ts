@@ -3,7 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
-import { isManagerTimeout } from '../leaderless.ts'
+import { isManagerTimeout } from '../leaderElection.ts'
 import { checkManager, normalizeClusterInfo } from '../records/clusterRecord.ts'
 
 /**

@@ -1,5 +1,5 @@
 // Reads a network's details: its services from the manager, and its containers from each reachable node.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'

@@ -1,5 +1,5 @@
 // Reads services. Their replica counts and health are derived from their tasks.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'

@@ -1,5 +1,5 @@
 // Reads secrets and configs, with the services that use them.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../docker/engine.ts'

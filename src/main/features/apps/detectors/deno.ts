@@ -16,16 +16,16 @@ import {
 import { nginxStage } from './staticSite.ts'
 
 /** Deno images have no major or minor version tags. */
-const latest = '2.8.0'
+const LATEST_VERSION = '2.8.0'
 
 /** Expands a version such as `2.1` to `2.1.0`, because Deno images are tagged only with full versions. */
 function fullVersion(version: string): string {
   if (!/^\d+(?:\.\d+)?$/.test(version)) return version
-  if (latest.startsWith(`${version}.`)) return latest
+  if (LATEST_VERSION.startsWith(`${version}.`)) return LATEST_VERSION
   if (version.includes('.')) return `${version}.0`
   throw new AppError('input.invalid', `Deno has no image for version ${version}.`, {
     field: 'version',
-    hint: `Enter all three numbers, as in ${latest}.`,
+    hint: `Enter all three numbers, as in ${LATEST_VERSION}.`,
   })
 }
 
@@ -48,7 +48,7 @@ const frameworks = [
 ] as const
 
 const devServerCommands = /--watch|\bdev\b|\bvite\b|\blume\b|\btask build\b/
-const entries = /^(?:(?:src|api|server)\/)?(?:main|server|app|index|mod)\.[jt]sx?$/
+const entryFilePattern = /^(?:(?:src|api|server)\/)?(?:main|server|app|index|mod)\.[jt]sx?$/
 const startsServer = /\bDeno\.(?:serve|listen)\b|\.listen\(|\bserve\(|\bstart\(manifest/
 
 export const deno: Detect = async (folder, overrides) => {
@@ -74,7 +74,9 @@ export const deno: Detect = async (folder, overrides) => {
   const dependencyText = [text, packageText, await read(importMap), entry?.text].join('\n')
   const title = frameworks.find(([test]) => test.test(dependencyText))?.[1] ?? 'Deno'
   const version = fullVersion(
-    overrides.version ?? (await readPinnedVersion(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
+    overrides.version ??
+      (await readPinnedVersion(folder, 'deno', '.dvmrc', '.deno-version')) ??
+      LATEST_VERSION,
   )
   const build = overrides.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
   // Installing in a workspace needs all of its members. Deno 1 installs only what the program imports.
@@ -82,13 +84,13 @@ export const deno: Detect = async (folder, overrides) => {
   const manifestFiles = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
     paths.has(name),
   )
-  const installs = manifestFiles.length > 0 && !version.startsWith('1.')
+  const shouldInstall = manifestFiles.length > 0 && !version.startsWith('1.')
   const installsBeforeCopy =
-    installs && !needsAllFiles && manifestFiles.every((name) => /^[\w.-]+$/.test(name))
+    shouldInstall && !needsAllFiles && manifestFiles.every((name) => /^[\w.-]+$/.test(name))
   const buildSteps = [
     'WORKDIR /app',
     installsBeforeCopy ? `COPY ${manifestFiles.join(' ')} ./` : 'COPY . .',
-    installs && `RUN deno install${packageText === '' ? '' : ' --allow-scripts'}`,
+    shouldInstall && `RUN deno install${packageText === '' ? '' : ' --allow-scripts'}`,
     installsBeforeCopy && 'COPY . .',
     build !== '' && run(build),
   ]
@@ -150,7 +152,7 @@ const needsDenoServe = (text: string): boolean => /^export default\b/m.test(text
 /** Finds the file that starts a server, preferring top-level files. */
 async function findEntry({ paths, read }: AppFolder): Promise<Entry | undefined> {
   const files = [...paths]
-    .filter((path) => entries.test(path))
+    .filter((path) => entryFilePattern.test(path))
     .toSorted((a, b) => Number(a.includes('/')) - Number(b.includes('/')) || (a < b ? -1 : 1))
   const all = await Promise.all(files.map(async (path) => ({ path, text: (await read(path)) ?? '' })))
   return (

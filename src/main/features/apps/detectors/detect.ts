@@ -59,8 +59,10 @@ export async function readPinnedVersion(
 ): Promise<string | undefined> {
   const release = String.raw`(\d+\.\d+(?:\.\d+)?)`
   for (const file of [...files, '.tool-versions', 'mise.toml', '.mise.toml']) {
-    const before = files.includes(file) ? `(?:${tool}-|v)?` : String.raw`${tool}[ \t="']+`
-    const found = new RegExp(String.raw`^\s*${before}${release}`, 'm').exec((await read(file)) ?? '')?.[1]
+    const prefixPattern = files.includes(file) ? `(?:${tool}-|v)?` : String.raw`${tool}[ \t="']+`
+    const found = new RegExp(String.raw`^\s*${prefixPattern}${release}`, 'm').exec(
+      (await read(file)) ?? '',
+    )?.[1]
     if (found !== undefined) return found
   }
   return undefined
@@ -109,11 +111,11 @@ export const aptInstall = (packages: readonly string[]): string =>
  */
 export function findNewestVersion(
   range: string | null | undefined,
-  known: readonly [string, ...string[]],
+  knownVersions: readonly [string, ...string[]],
 ): string {
-  const depth = known[0].split('.').length
+  const depth = knownVersions[0].split('.').length
   const alternatives = (range ?? '').split('|').filter((part) => /\d/.test(part))
-  if (alternatives.length === 0) return known[0]
+  if (alternatives.length === 0) return knownVersions[0]
   const satisfiesRange = (version: string): boolean =>
     alternatives.some((part) =>
       [...part.matchAll(/([<>=^~!]*)\s*v?(\d+(?:\.\d+)*)/g)].every(([, sign = '', bound = '']) => {
@@ -124,18 +126,18 @@ export function findNewestVersion(
         if (sign === '<')
           return order < 0 || (order === 0 && /[1-9]/.test(bound.split('.').slice(depth).join('')))
         if (sign === '<=') return order <= 0
-        const isWide = sign === '^' || (sign.startsWith('~') && bound.split('.').length <= depth)
-        return isWide ? order >= 0 && compare(version, bound, 1) === 0 : order === 0
+        const allowsSameMajor = sign === '^' || (sign.startsWith('~') && bound.split('.').length <= depth)
+        return allowsSameMajor ? order >= 0 && compare(version, bound, 1) === 0 : order === 0
       }),
     )
   return (
-    known.find(satisfiesRange) ??
+    knownVersions.find(satisfiesRange) ??
     /\d+(?:\.\d+)*/
       .exec(alternatives.at(-1) ?? '')?.[0]
       .split('.')
       .slice(0, depth)
       .join('.') ??
-    known[0]
+    knownVersions[0]
   )
 }
 

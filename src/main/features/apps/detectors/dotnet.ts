@@ -15,7 +15,7 @@ import {
 import { addNodeRuntime } from './nodejs.ts'
 import { nginxStage } from './staticSite.ts'
 
-const latest = '10.0'
+const LATEST_VERSION = '10.0'
 
 interface Project {
   readonly path: string
@@ -27,25 +27,26 @@ interface Project {
 
 export const dotnet: Detect = async (folder, overrides) => {
   const { paths } = folder
-  const isAtTop = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
+  const hasRootProject = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
   // A project nested inside an app in another language is probably a client library or a sample.
   const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) =>
     paths.has(file),
   )
-  if (!isAtTop && hasOtherLanguage && overrides.type === undefined) return null
+  if (!hasRootProject && hasOtherLanguage && overrides.type === undefined) return null
   const projects = await readProjects(folder)
   const apps = findRunnableProjects(projects)
   const project = apps.find(({ path }) => overrides.build?.includes(path)) ?? apps[0]
-  if (project === undefined || (!isAtTop && !isWeb(project) && overrides.type === undefined)) return null
-  const needed = withReferences(project, projects)
-  if (needed.some(({ references }) => references.some((path) => path.startsWith('../'))))
+  if (project === undefined || (!hasRootProject && !isWeb(project) && overrides.type === undefined))
+    return null
+  const requiredProjects = withReferences(project, projects)
+  if (requiredProjects.some(({ references }) => references.some((path) => path.startsWith('../'))))
     throw outsideFolderError(project.path)
 
-  const shared = [...paths].filter((path) => isSafePath(path) && sharedBuildFiles.test(path)).toSorted()
-  const locks = needed
+  const sharedFiles = [...paths].filter((path) => isSafePath(path) && sharedBuildFiles.test(path)).toSorted()
+  const locks = requiredProjects
     .map(({ path }) => posix.join(path, '../packages.lock.json'))
     .filter((path) => paths.has(path))
-  const inheritedFiles = shared.filter(
+  const inheritedFiles = sharedFiles.filter(
     (path) => !path.includes('/') || project.path.startsWith(`${posix.dirname(path)}/`),
   )
   const settings = [
@@ -63,7 +64,7 @@ export const dotnet: Detect = async (folder, overrides) => {
         hint: 'Migrate it to .NET 8 or later, or enter the folder of another app.',
       },
     )
-  const version = overrides.version ?? releases.toSorted((a, b) => Number(b) - Number(a))[0] ?? latest
+  const version = overrides.version ?? releases.toSorted((a, b) => Number(b) - Number(a))[0] ?? LATEST_VERSION
   const flags = [
     targets.includes(';') ? ` -f net${version}` : '',
     // The SDK image has no linker, which AOT publishing needs.
@@ -72,7 +73,7 @@ export const dotnet: Detect = async (folder, overrides) => {
   const build = overrides.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
   const sdk = await sdkOf(folder, version)
   // Run `dotnet --version` outside /src to get the image's SDK version without global.json interfering.
-  const relaxPin =
+  const overrideSdkSteps =
     sdk.replaces === undefined
       ? []
       : [`RUN sed -i "s/${sdk.replaces}/$(cd / && dotnet --version)/" global.json`]
@@ -83,11 +84,11 @@ export const dotnet: Detect = async (folder, overrides) => {
     ...(/\bnpm |\.esproj\b/.test(project.text)
       ? [aptInstall(['libatomic1']), ...(await addNodeRuntime(folder))]
       : []),
-    ...copyInstructions([...shared, ...needed.map(({ path }) => path), ...locks]),
-    ...relaxPin,
+    ...copyInstructions([...sharedFiles, ...requiredProjects.map(({ path }) => path), ...locks]),
+    ...overrideSdkSteps,
     run(`dotnet restore ${quoted(project.path)}`),
     'COPY . .',
-    ...relaxPin,
+    ...overrideSdkSteps,
     run(build),
   ]
   const because = apps.length === 1 ? project.path : `${project.path}, one of ${apps.length} apps`
@@ -183,10 +184,10 @@ function findRunnableProjects(projects: readonly Project[]): Project[] {
 }
 
 function withReferences(project: Project, projects: readonly Project[]): Project[] {
-  const needed = new Set([project])
-  for (const { references } of needed)
-    for (const each of projects) if (references.includes(each.path)) needed.add(each)
-  return [...needed]
+  const requiredProjects = new Set([project])
+  for (const { references } of requiredProjects)
+    for (const each of projects) if (references.includes(each.path)) requiredProjects.add(each)
+  return [...requiredProjects]
 }
 
 /** One COPY for each folder. */

@@ -10,7 +10,7 @@ import {
   type Detect,
 } from './detect.ts'
 
-const latest = '1.25'
+const LATEST_VERSION = '1.25'
 
 const cgoPackages = /\b(?:mattn\/go-sqlite3|confluent-kafka-go|h2non\/bimg|gorm\.io\/driver\/sqlite)\b/
 
@@ -24,7 +24,7 @@ export const go: Detect = async (folder, overrides) => {
   const version =
     overrides.version ??
     (declaredVersion === undefined || findNewestVersion(`>=${declaredVersion}`, ['1.20']) === '1.20'
-      ? latest
+      ? LATEST_VERSION
       : declaredVersion)
   const mainPackage = await findMainPackage(folder)
   if (mainPackage === null) return null

@@ -155,7 +155,7 @@ export const nodejs: Detect = async (folder, overrides) => {
       ? null
       : await findOutputFolder(member, own.scripts ?? {}, framework)
   const title = framework?.title ?? 'Node.js'
-  const where = [
+  const reasonSuffix = [
     workspace === undefined ? '' : ` in a workspace (${manager.name})`,
     from && `, ${from}`,
   ].join('')
@@ -172,7 +172,7 @@ export const nodejs: Detect = async (folder, overrides) => {
         ...buildSteps,
         ...nginxStage(`--from=build /app/${memberPath}${pages}`, port, 'app'),
       ),
-      because: `package.json that builds static pages into ${memberPath}${pages}${where}`,
+      because: `package.json that builds static pages into ${memberPath}${pages}${reasonSuffix}`,
     }
   }
   const fallback = server ?? { start: `${manager.name} start`, because: 'package.json' }
@@ -193,7 +193,7 @@ export const nodejs: Detect = async (folder, overrides) => {
       `EXPOSE ${port}`,
       cmdInstruction(start),
     ),
-    because: `${fallback.because}${where}`,
+    because: `${fallback.because}${reasonSuffix}`,
   }
 }
 
@@ -243,14 +243,17 @@ async function findWorkspaceDependencies({ paths, read, place: memberPath }: Wor
     })),
   )
   const seen = new Set([memberPath.slice(0, -1)])
-  const needed = ({ manifest }: (typeof members)[number]): string[] =>
+  const collectDependencies = ({ manifest }: (typeof members)[number]): string[] =>
     Object.keys({ ...manifest.devDependencies, ...manifest.dependencies }).flatMap((name) => {
       const found = members.find((each) => each.manifest.name === name)
       if (found === undefined || seen.has(found.folder)) return []
       seen.add(found.folder)
-      return [...needed(found), ...(found.manifest.scripts?.['build'] === undefined ? [] : [found.folder])]
+      return [
+        ...collectDependencies(found),
+        ...(found.manifest.scripts?.['build'] === undefined ? [] : [found.folder]),
+      ]
     })
-  return members.filter(({ folder }) => `${folder}/` === memberPath).flatMap(needed)
+  return members.filter(({ folder }) => `${folder}/` === memberPath).flatMap(collectDependencies)
 }
 
 /**
@@ -328,13 +331,13 @@ async function detectPackageManager(
     // Before Yarn 4, `workspaces focus` needs a plugin.
     const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
     // Images up to Node.js 25 include Yarn 1, which also launches a release checked into the repository.
-    const classic = hasYarn ? '' : 'npm install -g yarn@1'
+    const classicYarnSetup = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',
       lock: yarnLock === null ? '' : 'yarn.lock',
       setup:
         isClassic || hasBundledYarn
-          ? classic
+          ? classicYarnSetup
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),

@@ -44,14 +44,18 @@ export const php: Detect = async ({ paths, read }, overrides) => {
           ? 'Slim'
           : 'PHP'
 
-  const wanted = Object.keys(required).flatMap((name) => (name.startsWith('ext-') ? [name.slice(4)] : []))
-  const built = ['pdo_mysql', 'mysqli', ...wanted].filter((name) => name in extensions)
-  const pecl = wanted.filter((name) => peclExtensions.includes(name))
+  const requiredExtensions = Object.keys(required).flatMap((name) =>
+    name.startsWith('ext-') ? [name.slice(4)] : [],
+  )
+  const compiledExtensions = ['pdo_mysql', 'mysqli', ...requiredExtensions].filter(
+    (name) => name in extensions,
+  )
+  const pecl = requiredExtensions.filter((name) => peclExtensions.includes(name))
   const build = overrides.build ?? ''
   const port = overrides.port ?? 80
   const hasLocalPackages = /"type"\s*:\s*"(?:path|artifact)"/.test(text ?? '')
   const composer = (args: string): string => run(`composer ${args}`, '/root/.composer/cache')
-  const uniqueExtensions = [...new Set(built)]
+  const uniqueExtensions = [...new Set(compiledExtensions)]
   return {
     title,
     version,

@@ -64,9 +64,9 @@ export const python: Detect = async (folder, overrides) => {
     overrides.port ??
     (start.startsWith('python ') ? findListenPort(await read(start.slice(7))) : undefined) ??
     8000
-  const isStale =
+  const isLockStale =
     requirements !== null && pipfile !== null && !isLockCurrent(pipfile, (await read('Pipfile.lock')) ?? '')
-  const isMissing = app.server !== '' && !new RegExp(String.raw`\b${app.server}\b`).test(dependencies)
+  const isServerMissing = app.server !== '' && !new RegExp(String.raw`\b${app.server}\b`).test(dependencies)
   return {
     title: app.title,
     version,
@@ -79,7 +79,13 @@ export const python: Detect = async (folder, overrides) => {
       'WORKDIR /app',
       'ENV PYTHONUNBUFFERED=1',
       aptInstall(aptPackages),
-      ...installSteps(folder, requirements, project, isStale ? null : pipfile, isMissing ? app.server : ''),
+      ...installSteps(
+        folder,
+        requirements,
+        project,
+        isLockStale ? null : pipfile,
+        isServerMissing ? app.server : '',
+      ),
       `ENV HOST=0.0.0.0 PORT=${port}${[...paths].some((path) => path.startsWith('src/')) ? ' PYTHONPATH=/app:/app/src' : ''}`,
       build !== '' && run(build),
       `EXPOSE ${port}`,

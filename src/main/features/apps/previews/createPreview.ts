@@ -17,14 +17,14 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { PreviewMark } from '../../../../shared/model/appPreview.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../../core/actions/define.ts'
+import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 import { noAddress } from '../../../core/proxy/proxy.ts'
 import { deployApp } from '../deployApp.ts'
 import { resolveAppResources } from '../resolveAppResources.ts'
-import type { AppTools } from '../tools.ts'
+import type { AppTools } from '../appTools.ts'
 import {
   environmentOf,
   inheritEnvironment,

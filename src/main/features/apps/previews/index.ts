@@ -35,10 +35,10 @@ const fakeRepositories: Repositories = {
 }
 
 export function createPreviews({ clusters }: Core, { git, contexts, store, run, isChanging }: PreviewsDeps) {
-  const real = createRepositories(git)
+  const realRepositories = createRepositories(git)
   const reconciler = new PreviewReconciler(store)
   const tools = (id: string) => ({
-    repositories: clusters.connection(id).demo ? fakeRepositories : real,
+    repositories: clusters.connection(id).demo ? fakeRepositories : realRepositories,
     cacheContext: (context: BuildContext) => contexts.add(context),
     isChanging: (name: string) => isChanging(id, name),
   })

@@ -156,7 +156,7 @@ export function describeSharedResources(
   preview: Environment,
 ): Consequence[] {
   const listAll = (names: readonly string[]): string => formatList(names, Infinity)
-  const named = (kind: string, names: readonly string[]): string[] =>
+  const describeNames = (kind: string, names: readonly string[]): string[] =>
     names.length === 0 ? [] : [`the ${kind}${names.length === 1 ? '' : 's'} ${listAll(names)}`]
   const toConsequences = (
     tone: Consequence['tone'],
@@ -165,14 +165,22 @@ export function describeSharedResources(
     detail = '',
   ) => (phrases.length === 0 ? [] : [consequence(tone, `${prefix} ${phrases.join('; ')}.`, detail)])
   const { lacks, dataVariables: data } = shares
-  const plain = shares.variables.filter((name) => !data.includes(name))
-  const accessGrants = [...named('secret', shares.secrets), ...named('network', shares.networks)]
+  const otherVariables = shares.variables.filter((name) => !data.includes(name))
+  const accessGrants = [
+    ...describeNames('secret', shares.secrets),
+    ...describeNames('network', shares.networks),
+  ]
   const shared = [
-    ...toConsequences('warn', 'Shares', named('variable', data), `A preview can change the data of ${app}.`),
+    ...toConsequences(
+      'warn',
+      'Shares',
+      describeNames('variable', data),
+      `A preview can change the data of ${app}.`,
+    ),
     ...toConsequences('warn', 'Shares', accessGrants, `With these, a preview has the same access as ${app}.`),
     ...toConsequences('ok', 'Shares', [
-      ...named('variable', plain),
-      ...named('build secret', shares.buildSecrets),
+      ...describeNames('variable', otherVariables),
+      ...describeNames('build secret', shares.buildSecrets),
     ]),
   ]
   return [
@@ -194,10 +202,10 @@ export function describeSharedResources(
       'idle',
       'Does not get',
       [
-        ...named('variable', lacks.variables),
-        ...named('secret', lacks.secrets),
-        ...named('network', lacks.networks),
-        ...named('command', lacks.before === '' ? [] : [`“${lacks.before}”`]),
+        ...describeNames('variable', lacks.variables),
+        ...describeNames('secret', lacks.secrets),
+        ...describeNames('network', lacks.networks),
+        ...describeNames('command', lacks.before === '' ? [] : [`“${lacks.before}”`]),
       ],
       'Previews get only what you choose in their settings.',
     ),

@@ -125,7 +125,7 @@ export class PreviewReconciler {
     const settings = readPreviewSettings(service.labels)
     const branches = await tryOrReport(repositories.branches(source.url, signal))
     const needsPullRequests = settings.pullRequests || previews.some(({ mark }) => mark.pullRequest !== null)
-    const open =
+    const openPullRequests =
       branches && needsPullRequests
         ? await tryOrReport(repositories.pullRequests(source.url, maxAgeMs, signal))
         : null
@@ -139,7 +139,11 @@ export class PreviewReconciler {
       const isListed = isFork || branches.commits.has(branch)
       if (!isListed && !(await repositories.branches(url, signal, branch)).commits.has(branch))
         return `the branch ${branch} was deleted`
-      if (pullRequest === null || open === null || open.some(({ number }) => number === pullRequest.number))
+      if (
+        pullRequest === null ||
+        openPullRequests === null ||
+        openPullRequests.some(({ number }) => number === pullRequest.number)
+      )
         return null
       const { isOpen } = await repositories.pullRequest(url, pullRequest.number, maxAgeMs, signal)
       return isOpen ? null : `pull request #${pullRequest.number} is closed`
@@ -150,13 +154,17 @@ export class PreviewReconciler {
         await tryOrReport(run({ kind: 'app.remove', app: preview.name, because }))
     }
 
-    const { missing: before } = this.report(cluster.id, app)
-    const isKnown = branches !== null && (open !== null || !settings.pullRequests)
-    const wanted =
-      branches && getDesiredPreviews(service, source, branches, settings.pullRequests ? (open ?? []) : [])
-    const missing = wanted === null ? before : await this.#createMissing(cluster, service, wanted)
+    const { missing: previouslyMissing } = this.report(cluster.id, app)
+    const isKnown = branches !== null && (openPullRequests !== null || !settings.pullRequests)
+    const desiredPreviews =
+      branches &&
+      getDesiredPreviews(service, source, branches, settings.pullRequests ? (openPullRequests ?? []) : [])
+    const missing =
+      desiredPreviews === null
+        ? previouslyMissing
+        : await this.#createMissing(cluster, service, desiredPreviews)
     // When a branch is deleted, also delete the build history of a preview that never started.
-    for (const { name, branch } of before)
+    for (const { name, branch } of previouslyMissing)
       if (
         isKnown &&
         !branches.commits.has(branch) &&
@@ -175,7 +183,7 @@ export class PreviewReconciler {
   async #createMissing(
     cluster: PreviewCluster,
     app: LabeledService,
-    wanted: readonly DesiredPreview[],
+    desiredPreviews: readonly DesiredPreview[],
   ): Promise<PreviewReport['missing']> {
     const key = `${cluster.id} ${app.name}`
     const services = cluster.services()
@@ -184,20 +192,20 @@ export class PreviewReconciler {
     const domain = readAppAddress(app.name, app.labels)?.domains[0] ?? ''
     const missing: PreviewReport['missing'] = []
     let isBuilding = cluster.isChanging(this.#lastStarted.get(key) ?? '')
-    for (const { mark, commit } of wanted) {
+    for (const { mark, commit } of desiredPreviews) {
       if (previews.some((each) => isSameOrigin(each.mark, mark))) continue
       const { name } = previewNames(mark, domain, services)
       if (cluster.isChanging(name)) continue
       const pullRequest = mark.pullRequest?.number ?? null
-      const note = (state: PreviewReport['missing'][number]['state'], why: string): void =>
+      const reportMissing = (state: PreviewReport['missing'][number]['state'], why: string): void =>
         void missing.push({ name, branch: mark.branch, pullRequest, state, why })
       const failure = this.#failureOf(cluster.id, name, commit)
       if (isDismissed(app.labels, mark.branch, commit))
-        note('removed', 'The next commit recreates the preview')
-      else if (failure !== null) note('failed', failure)
+        reportMissing('removed', 'The next commit recreates the preview')
+      else if (failure !== null) reportMissing('failed', failure)
       else if (previews.length >= maxPreviews)
-        note('waiting', `The limit of ${pluralize(maxPreviews, 'preview')} is reached`)
-      else if (isBuilding) note('waiting', 'Waiting for another preview to finish building')
+        reportMissing('waiting', `The limit of ${pluralize(maxPreviews, 'preview')} is reached`)
+      else if (isBuilding) reportMissing('waiting', 'Waiting for another preview to finish building')
       else {
         const origin = pullRequest === null ? { branch: mark.branch } : { pullRequest }
         try {
@@ -206,7 +214,7 @@ export class PreviewReconciler {
           isBuilding = true
         } catch (error) {
           this.#rejected.set(`${cluster.id} ${name}`, { commit, at: Date.now(), why: errorMessage(error) })
-          note('failed', errorMessage(error))
+          reportMissing('failed', errorMessage(error))
         }
       }
     }
@@ -215,8 +223,8 @@ export class PreviewReconciler {
 
   /** Returns the earlier failure that prevents retrying this commit, or null. */
   #failureOf(connectionId: string, name: string, commit: string): string | null {
-    const refused = this.#rejected.get(`${connectionId} ${name}`)
-    if (refused?.commit === commit && Date.now() - refused.at < RETRY_DELAY_MS) return refused.why
+    const rejection = this.#rejected.get(`${connectionId} ${name}`)
+    if (rejection?.commit === commit && Date.now() - rejection.at < RETRY_DELAY_MS) return rejection.why
     const builds = this.#store.builds(connectionId, name)
     const build = builds.find((each) => commit.startsWith(each.commit))
     return build === undefined || build.state === 'deployed' || shouldResumeDeploy(builds, commit)
@@ -237,10 +245,10 @@ function getDesiredPreviews(
   { name: of, labels }: LabeledService,
   source: AppSource,
   { head, commits }: Branches,
-  open: readonly PullRequest[],
+  openPullRequests: readonly PullRequest[],
 ): DesiredPreview[] {
   const patterns = readPreviewSettings(labels).branches
-  const requested = open.filter(({ isFork }) => !isFork)
+  const requested = openPullRequests.filter(({ isFork }) => !isFork)
   const matching = [...commits.keys()].filter((branch) => matchesAnyPattern(patterns, branch))
   return [...new Set([...requested.map(({ branch }) => branch), ...matching])].flatMap((branch) => {
     const commit = commits.get(branch)

@@ -11,7 +11,11 @@ const link = z
   .string()
   .regex(/^https?:\/\//i)
   .catch('')
-const side = z.object({ ref: z.string(), sha: z.string(), repo: z.object({ id: z.number() }).nullish() })
+const branchRefSchema = z.object({
+  ref: z.string(),
+  sha: z.string(),
+  repo: z.object({ id: z.number() }).nullish(),
+})
 
 /** Gitea uses the same response format. */
 const gitHubPullRequest = z
@@ -21,8 +25,8 @@ const gitHubPullRequest = z
     html_url: link,
     state: z.enum(['open', 'closed']),
     user: z.object({ login: z.string() }).nullish(),
-    head: side,
-    base: side,
+    head: branchRefSchema,
+    base: branchRefSchema,
   })
   .transform(({ number, title, html_url: url, state, user, head, base }): PullRequest => {
     const ref = `refs/pull/${number}/head`
@@ -120,10 +124,10 @@ async function requestApi<T>(
   buildRequest: (api: Api) => readonly [address: string, answer: z.ZodType<T>],
   signal: AbortSignal,
 ): Promise<T> {
-  const failed = (reason: string, hint: string): AppError =>
+  const readError = (reason: string, hint: string): AppError =>
     new AppError('git.failed', `Pull requests of ${redactUrl(url)} could not be read: ${reason}.`, { hint })
   const apis = getCandidateApis(url, git)
-  if (apis.length === 0) throw failed('it is not hosted on a Git server', 'Preview its branches instead.')
+  if (apis.length === 0) throw readError('it is not hosted on a Git server', 'Preview its branches instead.')
   const statuses: number[] = []
   for (const api of apis) {
     const [address, schema] = buildRequest(api)
@@ -134,7 +138,7 @@ async function requestApi<T>(
         const until = rateLimitedUntil.get(key) ?? 0
         if (until <= Date.now()) return void rateLimitedUntil.delete(key)
         const time = new Date(until).toISOString().slice(11, 16)
-        throw failed(
+        throw readError(
           `the rate limit of ${origin} is used up until ${time} UTC`,
           authorization === null
             ? 'Save credentials for this server. Requests with a token have a higher limit.'
@@ -144,21 +148,22 @@ async function requestApi<T>(
       throwIfLimited()
       const response = await get(address, authorization, git, signal).catch(() => {
         signal.throwIfAborted()
-        throw failed(`${origin} is not responding`, 'Check the network connection to the server.')
+        throw readError(`${origin} is not responding`, 'Check the network connection to the server.')
       })
       rateLimitedUntil.set(key, rateLimitEnd(response))
       throwIfLimited()
       return response
     }
-    const first = await request(api.authorization)
+    const firstResponse = await request(api.authorization)
     // Retry anonymously after a 401. GitLab's API rejects deploy tokens, even for public projects.
-    const { status, text } = first.status === 401 && api.authorization !== null ? await request(null) : first
+    const { status, text } =
+      firstResponse.status === 401 && api.authorization !== null ? await request(null) : firstResponse
     const found = status === 200 ? schema.safeParse(tryParseJson(text)) : null
     if (found?.success === true) return found.data
-    statuses.push(first.status)
+    statuses.push(firstResponse.status)
   }
   const status = statuses.find((each) => each !== 404) ?? 404
-  throw failed(
+  throw readError(
     status === 200 ? 'the server is not GitHub, GitLab or Gitea' : `the server returned HTTP ${status}`,
     'A private repository needs saved credentials with a token that can read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
   )

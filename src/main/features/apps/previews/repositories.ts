@@ -16,14 +16,14 @@ export interface Repositories {
 }
 
 export function createRepositories(git: GitDeps): Repositories {
-  const lists = createResponseCache<readonly PullRequest[]>()
-  const single = createResponseCache<PullRequest>()
+  const listCache = createResponseCache<readonly PullRequest[]>()
+  const pullRequestCache = createResponseCache<PullRequest>()
   return {
     branches: (url, signal, only) => listBranches(url, git, signal, only),
     pullRequests: (url, maxAgeMs, signal) =>
-      lists(url, maxAgeMs, () => listOpenPullRequests(url, git, signal)),
+      listCache(url, maxAgeMs, () => listOpenPullRequests(url, git, signal)),
     pullRequest: (url, number, maxAgeMs, signal) =>
-      single(`${number} ${url}`, maxAgeMs, () => getPullRequest(url, number, git, signal)),
+      pullRequestCache(`${number} ${url}`, maxAgeMs, () => getPullRequest(url, number, git, signal)),
     inspect: (source, overrides, signal) => inspectSource(source, overrides, git, signal),
   }
 }

@@ -4,10 +4,10 @@ import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { REGISTRY_PORT, registryStack, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
 import { consequence, pluralize } from '../../../core/actions/consequence.ts'
-import { defineAction } from '../../../core/actions/define.ts'
+import { defineAction } from '../../../core/actions/defineAction.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { deployPlan, planSource } from '../../stacks/index.ts'
-import type { AppTools } from '../tools.ts'
+import type { AppTools } from '../appTools.ts'
 import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
 
 /** Throws `input.invalid` for an unusable node, or `engine.conflict` if the stack name or port is taken. */

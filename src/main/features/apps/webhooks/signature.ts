@@ -34,7 +34,7 @@ export function verifySignature(
   const header = (name: string): string => getHeader(headers, name)
   const hexOf = (signed: Buffer | string): string => createHmac('sha256', secret).update(signed).digest('hex')
   const hex = hexOf(body)
-  const standard = createHmac('sha256', Buffer.from(secret.slice(prefix.length), 'base64'))
+  const standardSignature = createHmac('sha256', Buffer.from(secret.slice(prefix.length), 'base64'))
     .update(`${header('webhook-id')}.${header('webhook-timestamp')}.`)
     .update(body)
     .digest('base64')
@@ -46,7 +46,7 @@ export function verifySignature(
     [header('x-gitlab-token'), secret],
     ...header('webhook-signature')
       .split(' ')
-      .map((given) => [given, `v1,${standard}`] as const),
+      .map((given) => [given, `v1,${standardSignature}`] as const),
   ]
   const signed = pairs.filter(([given]) => given !== '')
   if (signed.length === 0) return 'missing'

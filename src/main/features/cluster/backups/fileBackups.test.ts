@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { expectMode } from '../../../../testing/platform/platformFixture.ts'
-import type { Backups } from './backups.ts'
+import type { Backups } from './raftBackupStore.ts'
 import { createFileBackups } from './fileBackups.ts'
 
 const facts = {

@@ -20,7 +20,7 @@ import {
   removeAbandonedFiles,
   type Manifest,
 } from './backupFolder.ts'
-import type { Backups } from './backups.ts'
+import type { Backups } from './raftBackupStore.ts'
 import { readChunks, computeChecksum, writePrivateFile, type Checksum } from './checksummedFile.ts'
 
 /**

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { nodeLinkTable } from '../../../core/nodeLinks/nodeLinkTable.ts'
 import { sessionSecrets } from '../../../core/store/keychain.ts'
 import { openStore } from '../../../core/store/store.ts'
-import type { Backups } from './backups.ts'
+import type { Backups } from './raftBackupStore.ts'
 import { createFileBackups } from './fileBackups.ts'
 
 const fixture = (name: string): string => join(import.meta.dirname, '../../../../testing/data/raft', name)

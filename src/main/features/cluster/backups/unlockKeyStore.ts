@@ -3,7 +3,7 @@
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import type { Log } from '../../../core/deps.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
-import type { Backups } from './backups.ts'
+import type { Backups } from './raftBackupStore.ts'
 
 /** Keys that the user chose to save. They are encrypted like passwords. */
 export interface UnlockKeys {
@@ -66,9 +66,9 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
   return {
     unlockKeys: {
       save: async (swarmId, key) => {
-        const before = current(swarmId)
-        if (before !== key) await copyKeyToBackups(swarmId)
-        if (before !== null && before !== key) await saveFallback(swarmId, before)
+        const previousKey = current(swarmId)
+        if (previousKey !== key) await copyKeyToBackups(swarmId)
+        if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
         // If no keychain is available, `save` does not overwrite the desktop app's key, which may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }

@@ -91,14 +91,14 @@ function decryptRecord(value: string, secret: Buffer): string {
 /** A minimal protobuf parser. Field 1 is a number, fields 2 and 3 are bytes, and every varint fits in one byte. */
 function readRecord(bytes: Buffer): { algorithm: number; data: Uint8Array; nonce: Uint8Array } {
   const record = { algorithm: 0, data: bytes.subarray(0, 0), nonce: bytes.subarray(0, 0) }
-  for (let at = 0; at < bytes.length;) {
-    const tag = bytes[at]
-    const value = bytes[at + 1] ?? 0
+  for (let offset = 0; offset < bytes.length;) {
+    const tag = bytes[offset]
+    const value = bytes[offset + 1] ?? 0
     if (value > 127) throw unknownFormatError()
-    at += 2
+    offset += 2
     if (tag === 0x08) record.algorithm = value
-    else if (tag === 0x12) record.data = bytes.subarray(at, (at += value))
-    else if (tag === 0x1a) record.nonce = bytes.subarray(at, (at += value))
+    else if (tag === 0x12) record.data = bytes.subarray(offset, (offset += value))
+    else if (tag === 0x1a) record.nonce = bytes.subarray(offset, (offset += value))
     else throw unknownFormatError()
   }
   return record

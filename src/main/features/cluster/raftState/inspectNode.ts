@@ -38,8 +38,10 @@ export async function inspectRaftNode(
 
 export function parseInspection(rootDir: string, output: string): RaftMachine {
   const lines = output.split('\n').map((line) => {
-    const at = line.indexOf(' ')
-    return at < 0 ? { key: line, value: '' } : { key: line.slice(0, at), value: line.slice(at + 1) }
+    const separatorIndex = line.indexOf(' ')
+    return separatorIndex < 0
+      ? { key: line, value: '' }
+      : { key: line.slice(0, separatorIndex), value: line.slice(separatorIndex + 1) }
   })
   const all = (key: string): string[] => lines.filter((line) => line.key === key).map(({ value }) => value)
   const kilobytes = (key: string): number | null => {

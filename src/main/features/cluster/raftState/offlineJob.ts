@@ -1,7 +1,7 @@
 // Starts, monitors and stops a remote job that runs while Docker is stopped. It survives lost connections.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
-import { formatTimeout } from '../../../core/actions/deadlines.ts'
+import { formatTimeout } from '../../../core/actions/timeouts.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
 import type { Job } from './jobScript.ts'
@@ -89,13 +89,13 @@ export class OfflineJob {
    * @throws AppError `docker.notRunning` if Docker does not start, `timeout` if a phase does not end
    */
   async *waitForPhase(
-    until: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
+    targetPhase: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
     signal: AbortSignal,
   ): AsyncGenerator<StepProgress, JobResult> {
     const workDir = this.#workDir
     if (workDir === null) return { kind: 'running', error: null }
     try {
-      const end = yield* followJob(workDir, until, {
+      const end = yield* followJob(workDir, targetPhase, {
         machine: this.machine,
         signal,
         timeoutMs: RECONNECT_TIMEOUT_MS,
@@ -223,11 +223,11 @@ type JobEnd =
  */
 async function* followJob(
   workDir: WorkDir,
-  until: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
+  targetPhase: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
   { machine, signal, timeoutMs }: { machine: string; signal: AbortSignal; timeoutMs: number },
 ): AsyncGenerator<StepProgress, JobEnd> {
   const startedAt = Date.now()
-  let shown: Phase | null = null
+  let lastPhase: Phase | null = null
   let phaseStartedAt = startedAt
   for (;;) {
     const status = yield* retryTransient((each) => workDir.status(each), { signal, limitMs: timeoutMs })
@@ -259,14 +259,15 @@ async function* followJob(
         }
         break
       default:
-        if (phaseOrder.indexOf(status.phase) >= phaseOrder.indexOf(until)) return { kind: 'reached', status }
+        if (phaseOrder.indexOf(status.phase) >= phaseOrder.indexOf(targetPhase))
+          return { kind: 'reached', status }
     }
-    if (status.phase !== shown) {
+    if (status.phase !== lastPhase) {
       phaseStartedAt = Date.now()
       yield { detail: phaseLabels[status.phase] ?? 'Starting' }
     } else if (Date.now() - phaseStartedAt >= PHASE_TIMEOUT_MS)
       return { kind: 'stalled', phase: status.phase }
-    shown = status.phase
+    lastPhase = status.phase
     await pause(POLL_INTERVAL_MS, signal)
     signal.throwIfAborted()
   }

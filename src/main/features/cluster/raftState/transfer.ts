@@ -41,19 +41,19 @@ export async function* downloadArchive(
     let skip = counter.done % BLOCK_BYTES
     const from = Math.floor(counter.done / BLOCK_BYTES)
     const script = `dd if="$dir/${name}" bs=${BLOCK_BYTES} skip=${from} count=${BLOCKS_PER_REQUEST} 2>/dev/null`
-    const before = counter.done
+    const startOffset = counter.done
     try {
       for await (const chunk of workDir.bytes(script, signal)) {
-        const fresh = chunk.subarray(Math.min(skip, chunk.length))
-        skip -= chunk.length - fresh.length
-        if (fresh.length === 0) continue
-        counter.done += fresh.length
+        const newBytes = chunk.subarray(Math.min(skip, chunk.length))
+        skip -= chunk.length - newBytes.length
+        if (newBytes.length === 0) continue
+        counter.done += newBytes.length
         counter.waiting = ''
         lastProgressAt = Date.now()
-        hash.update(fresh)
-        yield fresh
+        hash.update(newBytes)
+        yield newBytes
       }
-      if (counter.done === before) throw damagedError('the file on the node is shorter than expected')
+      if (counter.done === startOffset) throw damagedError('the file on the node is shorter than expected')
     } catch (error) {
       signal.throwIfAborted()
       if (!isConnectionError(error) || Date.now() - lastProgressAt > limitMs) throw error

@@ -82,7 +82,7 @@ export async function createWorkDir(
 
 export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir: string): WorkDir {
   const preface = `umask 077; dir=${shellQuote(dir)}; : >"$dir/hold" || exit 1; ${checksum}\n`
-  const must = async (script: string, signal: AbortSignal, input?: string): Promise<string> =>
+  const runAsRoot = async (script: string, signal: AbortSignal, input?: string): Promise<string> =>
     (await shell(signal)).runOrThrow(`${preface}${script}`, {
       signal,
       asRoot: true,
@@ -90,7 +90,7 @@ export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir:
     })
   const write = async (name: string, text: string, signal: AbortSignal): Promise<void> => {
     const file = shellQuote(name)
-    await must(`cat >"$dir/"${file}.part && mv -f "$dir/"${file}.part "$dir/"${file}`, signal, text)
+    await runAsRoot(`cat >"$dir/"${file}.part && mv -f "$dir/"${file}.part "$dir/"${file}`, signal, text)
   }
   return {
     dir,
@@ -98,7 +98,7 @@ export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir:
     async start(job, token, signal) {
       await write('work', jobScript(job), signal)
       await write('guard', guardScript, signal)
-      await must(
+      await runAsRoot(
         String.raw`${detach}
 ${processFunctions}
 [ ! -e "$dir/begun-${token}" ] || exit 0
@@ -121,14 +121,14 @@ done`,
       ).runOrThrow(`dir=${shellQuote(dir)}\n${statusScript}`, { signal, asRoot: true })
       return parseJobStatus(output)
     },
-    stop: async (signal) => void (await must(': >"$dir/stop"', signal)),
-    commit: async (signal) => void (await must(commitScript, signal)),
+    stop: async (signal) => void (await runAsRoot(': >"$dir/stop"', signal)),
+    commit: async (signal) => void (await runAsRoot(commitScript, signal)),
     async remove(signal) {
       await (
         await shell(signal)
       ).runOrThrow(`[ ! -e ${shellQuote(dir)}/down ] && rm -rf ${shellQuote(dir)}`, { signal, asRoot: true })
     },
-    run: (script, signal) => must(script, signal),
+    run: (script, signal) => runAsRoot(script, signal),
     async *bytes(script, signal) {
       yield* (await shell(signal)).bytes(`${preface}${script}`, { signal, asRoot: true })
     },

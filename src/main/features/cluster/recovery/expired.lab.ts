@@ -10,7 +10,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../../testing/lab/raftApp.ts'
+} from '../../../../testing/lab/labInstance.ts'
 import { decryptNodeKey } from '../raftState/decryptNodeKey.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
@@ -22,7 +22,7 @@ openssl ecparam -name prime256v1 -genkey -noout | openssl pkcs8 -topk8 -nocrypt 
 openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt
 docker swarm ca --rotate --quiet --ca-cert ca.crt --ca-key ca.key`
 /** Replaces the node's certificate with one for the key in `node.pem` that expired two seconds ago. */
-const sign = `set -e
+const signExpiredCertificateScript = `set -e
 cd /root/ca
 grep -v : node.pem | sed '/^$/d' >node.key
 subject=$(openssl x509 -in ${certificates}/swarm-node.crt -noout -subject -nameopt RFC2253)
@@ -75,7 +75,10 @@ describe.skipIf(!canStartLab)(
       // Stop Docker first, because it may renew the key at any moment.
       const storedKey = await run('node1', `service docker stop >&2; cat ${certificates}/swarm-node.key`)
       const plainKey = unlockKey === undefined ? storedKey : decryptNodeKey(storedKey, unlockKey)
-      await run('node1', `cat >/root/ca/node.pem <<EOF\n${plainKey}\nEOF\n${sign}\nservice docker start`)
+      await run(
+        'node1',
+        `cat >/root/ca/node.pem <<EOF\n${plainKey}\nEOF\n${signExpiredCertificateScript}\nservice docker start`,
+      )
     }
     const expectRecovered = async (): Promise<void> => {
       expect(await docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')).toContain(

@@ -1,5 +1,5 @@
 // Assesses a swarm that may have lost quorum by querying each manager directly. It does not need a leader.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -9,9 +9,9 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeLinks } from '../../../core/nodeLinks/nodeLinks.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { describeExpiredCertificate } from '../../../core/state/expiredCertificate.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import type { ClusterTools } from '../tools.ts'
+import type { ClusterTools } from '../clusterTools.ts'
 import { type ProbedManager, isUp, type ConnectedNodeState } from './recoveryContext.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
@@ -42,12 +42,12 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
   const probed = await Promise.all(
     others.map((each) => probeManager(nodeLinks, connection.id, each, swarmId, signal)),
   )
-  const seen = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
-  const connectedState = connectedAs(membership, seen)
+  const lastKnownNode = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
+  const connectedState = getConnectedNodeState(membership, lastKnownNode)
   const managers = [
     ...(connectedState === 'outside'
       ? []
-      : [describeConnectedManager(membership, seen?.nodeId ?? '', connectedState, nodes !== null)]),
+      : [describeConnectedManager(membership, lastKnownNode?.nodeId ?? '', connectedState, nodes !== null)]),
     ...probed,
   ]
   const backup = await newestBackup(deps, swarmId)
@@ -156,22 +156,22 @@ function lastKnownManagers(membership: SwarmMembership, known: readonly KnownNod
     found.set(each.nodeId, { nodeId: each.nodeId, name: each.hostname, address: withPort(each.address) })
   }
   for (const { nodeId, address } of membership.managers) {
-    const own = nodeId === membership.nodeId || hostOf(address) === membership.nodeAddress
-    if (own || nodeId === '') continue
+    const isConnectedNode = nodeId === membership.nodeId || hostOf(address) === membership.nodeAddress
+    if (isConnectedNode || nodeId === '') continue
     found.set(nodeId, { nodeId, name: names.get(nodeId) ?? hostOf(address), address })
   }
   return [...found.values()].sort((one, other) => byName(one.name, other.name))
 }
 
 /** @param seen the last recorded state of this node */
-function connectedAs(
+function getConnectedNodeState(
   { state, manager, error }: SwarmMembership,
-  seen: KnownNodeEntry | undefined,
+  lastKnownNode: KnownNodeEntry | undefined,
 ): ConnectedNodeState {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
   // If the role was never recorded, assume that a node with an expired certificate was a manager. It is verified later.
-  const wasManager = seen?.manager ?? describeExpiredCertificate(error) !== null
+  const wasManager = lastKnownNode?.manager ?? describeExpiredCertificate(error) !== null
   return (state === 'error' || state === 'pending') && wasManager ? 'broken' : 'outside'
 }
 

@@ -31,11 +31,11 @@ export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
     const others = [...expired, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
     return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [done] : [])]
   }
-  const leading = managers.findIndex(({ leads }) => leads)
-  if (leading >= 0) {
+  const leaderIndex = managers.findIndex(({ leads }) => leads)
+  if (leaderIndex >= 0) {
     const isPartitioned = context.connected !== 'locked'
     return [
-      ...(isPartitioned ? [partitionStep(context, leading)] : []),
+      ...(isPartitioned ? [partitionStep(context, leaderIndex)] : []),
       ...managerSteps(context, ['engineDown', 'partDown', 'locked']),
     ]
   }
@@ -155,9 +155,9 @@ function describeQuorumGain({ managers, quorum }: RecoveryContext): string {
 }
 
 /** The other managers have quorum without this node, so forcing a new cluster here would override them. */
-function partitionStep({ managers, name, connected }: RecoveryContext, leading: number): RecoveryStep {
+function partitionStep({ managers, name, connected }: RecoveryContext, leaderIndex: number): RecoveryStep {
   const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClockHint} ` : ''
-  const { name: other, address } = managers[leading] ?? { name: 'another manager', address: '' }
+  const { name: other, address } = managers[leaderIndex] ?? { name: 'another manager', address: '' }
   const host = hostOf(address)
   return connected === 'outside' || connected === 'broken'
     ? {
@@ -167,14 +167,14 @@ function partitionStep({ managers, name, connected }: RecoveryContext, leading: 
           connected === 'outside'
             ? `That manager reports a leader, so the swarm is working. ${name} is not one of its managers.`
             : `That manager reports a leader, so the swarm is working without ${name}. ${expired}If ${name} does not recover, force it to leave and join it again.`,
-        manager: leading,
+        manager: leaderIndex,
         commands: [shellLine(['ssh', host])],
       }
     : {
         kind: 'reach',
         title: `Fix the network between ${name} and ${other}`,
         detail: `${other} reports a leader, so the swarm is working without ${name}. Connect to that manager, and do not force a new cluster.`,
-        manager: leading,
+        manager: leaderIndex,
         commands: [shellLine(['ping', '-c', '3', host]), shellLine(['nc', '-zv', host, '2377'])],
       }
 }
@@ -183,14 +183,14 @@ function partitionStep({ managers, name, connected }: RecoveryContext, leading: 
 function lastResort(context: RecoveryContext): RecoveryStep[] {
   const { managers, connected, name, backup, address } = context
   const recoverable = managers.filter(({ state }) => recoverableStates.some((each) => each === state)).length
-  const possible = managers.filter(isUp).length + recoverable >= majority(managers.length)
+  const canRegainQuorum = managers.filter(isUp).length + recoverable >= majority(managers.length)
   const [connectedManager] = managers
   const expired = connected === 'broken' && connectedManager?.state === 'expired'
-  const refusing = managers.find(({ state }) => state === 'loginRefused')
+  const loginRefusedManager = managers.find(({ state }) => state === 'loginRefused')
   const defaultCondition =
-    refusing !== undefined
-      ? `Check ${refusing.name} first. If it is still running, this splits the swarm in two.`
-      : possible
+    loginRefusedManager !== undefined
+      ? `Check ${loginRefusedManager.name} first. If it is still running, this splits the swarm in two.`
+      : canRegainQuorum
         ? 'Do this only if you cannot recover enough managers.'
         : 'Too few managers can be recovered to restore quorum.'
   // Warn if the other managers are unknown (a first connection to an expired node), because they may still have quorum.
@@ -199,7 +199,7 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
       ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`
       : defaultCondition
   if (connected === 'manager' || connected === 'locked' || expired) {
-    const lock =
+    const autolockNote =
       connected === 'locked'
         ? ' This requires the unlock key.'
         : ' If autolock is on, use the button. The command alone cannot read the encrypted state and may destroy it.'
@@ -210,7 +210,7 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
       {
         kind: 'force',
         title: `Force a new cluster on ${name}`,
-        detail: `${expired ? `${joinSentences(connectedManager.detail, wrongClockHint)} ` : ''}${condition} This node becomes the only manager and keeps its swarm state. Changes that reached only the other managers are lost.${lock}${backupNote}`,
+        detail: `${expired ? `${joinSentences(connectedManager.detail, wrongClockHint)} ` : ''}${condition} This node becomes the only manager and keeps its swarm state. Changes that reached only the other managers are lost.${autolockNote}${backupNote}`,
         manager: 0,
         commands: expired ? forceExpiredCommands(advertise) : [forceNewCommand(advertise)],
       },

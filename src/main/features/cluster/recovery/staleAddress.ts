@@ -8,7 +8,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { hostOf, portOf, joinHostPort } from '../../../core/state/savedAddresses.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
-import { readMembership } from '../../../core/docker/membership.ts'
+import { readMembership } from '../../../core/docker/swarmMembership.ts'
 
 /** Exits with 0 if the port is open, or if neither bash nor nc is available to check. */
 const portCheckScript = (host: string, port: string): string =>

@@ -57,8 +57,8 @@ export function buildCharts({ times, lines }: HistoryData, subject: Subject, cor
 
 /** Sums point by point. A point is null only if it is null in all rows. */
 const sumRows = (rows: readonly Row[]): Row =>
-  (rows[0] ?? []).map((_, at) => {
-    const known = rows.flatMap((row) => row[at] ?? [])
+  (rows[0] ?? []).map((_, index) => {
+    const known = rows.flatMap((row) => row[index] ?? [])
     return known.length === 0 ? null : rounded(known.reduce((sum, value) => sum + value, 0))
   })
 

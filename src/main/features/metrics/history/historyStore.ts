@@ -32,7 +32,7 @@ export interface BlockFile {
 /** Fills the gaps in `newer` from `older`. */
 export const mergeValues = (newer: Float32Array, older: Float32Array | undefined): Float32Array =>
   older?.length === newer.length
-    ? newer.map((value, at) => (Number.isNaN(value) ? (older[at] ?? NaN) : value))
+    ? newer.map((value, index) => (Number.isNaN(value) ? (older[index] ?? NaN) : value))
     : newer
 
 /** Chart input: for each series with data, one row of values per measure. */
@@ -88,12 +88,12 @@ export class HistoryStore {
     const { ms, stepMs, resolutions: from } = ranges[range]
     const count = Math.round(ms / stepMs)
     const first = (Math.floor(now / stepMs) - count + 1) * stepMs
-    const times = Array.from({ length: count }, (_, at) => first + at * stepMs)
+    const times = Array.from({ length: count }, (_, index) => first + index * stepMs)
     const totals = new Map<string, { key: SeriesKey; sums: Float64Array; counts: Uint16Array }>()
     for (const grain of from) {
-      const isCovered = times.map((_, at) =>
+      const isCovered = times.map((_, index) =>
         [...totals.values()].some(({ counts }) =>
-          measures.some((__, row) => (counts[row * count + at] ?? 0) > 0),
+          measures.some((__, row) => (counts[row * count + index] ?? 0) > 0),
         ),
       )
       for (const { key, start, values } of this.#blocks(connectionId, subject, grain, first)) {
@@ -118,7 +118,7 @@ export class HistoryStore {
       lines: [...totals.values()].map(({ key, sums, counts }) => {
         const row = (measure: Measure): number[] => {
           const offset = measures.indexOf(measure) * count
-          return times.map((_, at) => (sums[offset + at] ?? 0) / (counts[offset + at] ?? 0))
+          return times.map((_, index) => (sums[offset + index] ?? 0) / (counts[offset + index] ?? 0))
         }
         return {
           key,
@@ -198,9 +198,9 @@ export class HistoryStore {
     }
     for (const [connectionId, lines] of this.#clusters) {
       for (const [id, { blocks }] of lines) {
-        const left = blocks.filter((block) => !isOld(block))
-        blocks.splice(0, blocks.length, ...left)
-        if (left.length === 0) lines.delete(id)
+        const remainingBlocks = blocks.filter((block) => !isOld(block))
+        blocks.splice(0, blocks.length, ...remainingBlocks)
+        if (remainingBlocks.length === 0) lines.delete(id)
       }
       if (lines.size === 0) this.#clusters.delete(connectionId)
     }

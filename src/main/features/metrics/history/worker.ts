@@ -1,7 +1,7 @@
 // The history runs in a worker thread, because SQLite blocks on disk I/O.
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { openBlockFile, type OpenBlockFile } from './blockFile.ts'
+import { openBlockFile, type OpenBlockFile } from './historyDatabase.ts'
 import { HistoryStore } from './historyStore.ts'
 import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
 

@@ -34,13 +34,12 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
     const result = results.get(route)
     return result !== undefined && options.isBroken(result)
   }
-  const lost = routes.filter(isBroken)
-  if (lost.length === 0) return { results, causes: new Map() }
+  const brokenRoutes = routes.filter(isBroken)
+  if (brokenRoutes.length === 0) return { results, causes: new Map() }
   const endpoints = new Map(options.endpoints.map((endpoint) => [endpoint.id, endpoint]))
-  const suspects = [...new Set([...lost.map(({ to }) => to), ...lost.map(({ from }) => from)])].slice(
-    0,
-    MAX_FIREWALLS_READ,
-  )
+  const suspects = [
+    ...new Set([...brokenRoutes.map(({ to }) => to), ...brokenRoutes.map(({ from }) => from)]),
+  ].slice(0, MAX_FIREWALLS_READ)
   const readAllRules = () =>
     Promise.all(
       suspects.map(async (id) => {
@@ -49,7 +48,7 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
       }),
     )
   const before = await readAllRules()
-  for (const [route, result] of await probeRoutes(probers, lost, options.packetCount, signal, true))
+  for (const [route, result] of await probeRoutes(probers, brokenRoutes, options.packetCount, signal, true))
     results.set(route, result)
   const after = await readAllRules()
   const rules = new Map(
@@ -65,25 +64,27 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
       state === 'open' ? [keyOf(route.from, route.to, route)] : [],
     ),
   )
-  const stillBroken = lost.filter(isBroken).flatMap((route): (FailedRoute & { readonly way: R })[] => {
-    const [from, to] = [endpoints.get(route.from), endpoints.get(route.to)]
-    const result = results.get(route)
-    if (from === undefined || to === undefined || result === undefined) return []
-    const { proto, port } = route
-    const worksBack = open.has(keyOf(route.to, route.from, route))
-    return [
-      {
-        way: route,
-        from,
-        to,
-        proto,
-        port,
-        sent: result.sent,
-        isRefused: result.state !== 'lost',
-        reverseWorks: worksBack,
-      },
-    ]
-  })
+  const stillBroken = brokenRoutes
+    .filter(isBroken)
+    .flatMap((route): (FailedRoute & { readonly way: R })[] => {
+      const [from, to] = [endpoints.get(route.from), endpoints.get(route.to)]
+      const result = results.get(route)
+      if (from === undefined || to === undefined || result === undefined) return []
+      const { proto, port } = route
+      const reverseWorks = open.has(keyOf(route.to, route.from, route))
+      return [
+        {
+          way: route,
+          from,
+          to,
+          proto,
+          port,
+          sent: result.sent,
+          isRefused: result.state !== 'lost',
+          reverseWorks,
+        },
+      ]
+    })
   const causes = explainLosses(stillBroken, rules)
   return {
     results,

@@ -1,6 +1,6 @@
 // Runs network tests between nodes, on a schedule and on demand. Only one Swarmdeck process runs the scheduled
 // tests, but every process reports repeated failures in the cluster's health.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'

@@ -2,10 +2,10 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
-import { defineAction, type ActionContext } from '../../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'
-import type { NodeTools } from '../tools.ts'
+import type { NodeTools } from '../nodeTools.ts'
 
 interface ResolvedFix {
   readonly id: string

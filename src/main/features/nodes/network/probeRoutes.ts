@@ -74,15 +74,15 @@ export async function probeRoutes<R extends NetworkRoute>(
       return [id, (now - before.packets) / (at - before.at)]
     }),
   )
-  let unclear = packets
+  let inconclusiveRoutes = packets
   for (const round of ['first', 'again'] as const) {
-    const amount = (route: R): number => {
+    const getPacketCount = (route: R): number => {
       const noisePackets = (noise.get(route.to) ?? 0) * (NOISE_SAMPLE_MS + DELIVERY_DELAY_MS)
       return round === 'first'
         ? times(route)
         : Math.min(MAX_PACKETS, Math.max(4 * times(route), Math.ceil(8 * noisePackets)))
     }
-    for (const batch of toBatches(unclear)) {
+    for (const batch of toBatches(inconclusiveRoutes)) {
       signal.throwIfAborted()
       const before = await counts(batch.map(({ to }) => to))
       const wasSent = await Promise.all(
@@ -90,7 +90,7 @@ export async function probeRoutes<R extends NetworkRoute>(
           async (route) =>
             (await probers
               .get(route.from)
-              ?.send(route.address, route.port, amount(route))
+              ?.send(route.address, route.port, getPacketCount(route))
               .catch(() => false)) === true,
         ),
       )
@@ -102,12 +102,12 @@ export async function probeRoutes<R extends NetworkRoute>(
         const noisePackets = 2 * (noise.get(route.to) ?? 0) * (end.at - start.at)
         const counted = end.packets - start.packets
         const isKnown = (wasSent[index] ?? false) && !Number.isNaN(counted)
-        const state = isKnown ? classifyDelivery(amount(route), counted, noisePackets) : 'unable'
-        const sent = state === 'unable' ? 0 : amount(route)
+        const state = isKnown ? classifyDelivery(getPacketCount(route), counted, noisePackets) : 'unable'
+        const sent = state === 'unable' ? 0 : getPacketCount(route)
         results.set(route, { state, sent, arrived: state === 'open' ? sent : 0, latencyMs: null })
       }
     }
-    unclear = unclear.filter((route) => results.get(route)?.state === 'unclear')
+    inconclusiveRoutes = inconclusiveRoutes.filter((route) => results.get(route)?.state === 'unclear')
   }
   return results
 }
@@ -187,13 +187,13 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
     // Retest routes individually only if some, but not all, connections reached the node. Tolerate a miscount of one.
-    const mixed = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
+    const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []
       for (const route of inbound) markClosed(route)
       return []
     })
-    for (const batch of toBatches(mixed)) {
+    for (const batch of toBatches(ambiguousRoutes)) {
       const batchCounts = await countKernelRefusals(batch)
       for (const route of batch)
         if ((batchCounts.get(route.to) ?? 0) >= CONNECTIONS_PER_ROUTE - 1) markClosed(route)

@@ -175,10 +175,12 @@ function listBrokenRoutes(
   results: ReadonlyMap<NamedRoute, ProbeResult>,
   untested: ReadonlyMap<string, string>,
 ): BrokenRoute[] {
-  const known = new Map(previous?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]))
-  const fresh = [...causes].flatMap(([route, cause]): BrokenRoute[] => {
+  const previouslyBroken = new Map(
+    previous?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]),
+  )
+  const currentlyBroken = [...causes].flatMap(([route, cause]): BrokenRoute[] => {
     const { from, to, name: port, proto } = route
-    const existing = known.get(keyOf(from, to, port))
+    const existing = previouslyBroken.get(keyOf(from, to, port))
     return [
       {
         from,
@@ -199,10 +201,10 @@ function listBrokenRoutes(
   })
   // A broken route stays broken while one of its nodes cannot be tested.
   const isInSwarm = (id: string): boolean => nodes.some((node) => node.id === id)
-  const unknown = [...known.values()].filter(
+  const untestedBroken = [...previouslyBroken.values()].filter(
     ({ from, to }) => isInSwarm(from) && isInSwarm(to) && (untested.has(from) || untested.has(to)),
   )
-  return [...fresh, ...unknown].toSorted((one, other) =>
+  return [...currentlyBroken, ...untestedBroken].toSorted((one, other) =>
     keyOf(one.from, one.to, one.port).localeCompare(keyOf(other.from, other.to, other.port)),
   )
 }

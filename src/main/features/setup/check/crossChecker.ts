@@ -8,7 +8,7 @@ import { mtuAt } from '../probe/findings/network.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 import type { RunSpec } from '../setupDocument.ts'
-import type { ExistingSwarm, Member } from './members.ts'
+import type { ExistingSwarm, Member } from './existingSwarm.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface CheckContext {

@@ -4,7 +4,7 @@ import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { connectivityFindings } from '../connectivityFindings.ts'
-import { toMemberCheck } from './members.ts'
+import { toMemberCheck } from './existingSwarm.ts'
 import { CrossChecker, type CrossCheckerDeps } from './crossChecker.ts'
 
 const MAX_CONCURRENT_CHECKS = 16
@@ -54,15 +54,17 @@ export class MachineChecker {
       [...this.localChecks, ...members].map(({ machineId, facts }) => [machineId, facts?.hostname]),
     )
     const reachByMachine = connectivityFindings(machineIds, this.reach, (id) => names.get(id) ?? id)
-    const own = machineIds.flatMap((id): MachineCheck[] => {
+    const draftChecks = machineIds.flatMap((id): MachineCheck[] => {
       const check = this.#results.get(id)
       if (check?.state !== 'done') return check === undefined ? [] : [check]
       const reach = reachByMachine.get(id)
       const overrides = [...this.#crossChecker.findings(id), ...(reach === undefined ? [] : [reach])]
-      const kept = check.findings.filter(({ about }) => !overrides.some((each) => each.about === about))
-      return [{ ...check, findings: [...kept, ...overrides] }]
+      const localFindings = check.findings.filter(
+        ({ about }) => !overrides.some((each) => each.about === about),
+      )
+      return [{ ...check, findings: [...localFindings, ...overrides] }]
     })
-    return [...own, ...members]
+    return [...draftChecks, ...members]
   }
 
   /**
@@ -114,9 +116,16 @@ export class MachineChecker {
     this.#jobs.get(machineId)?.abort(stoppedError())
     const job = new AbortController()
     this.#jobs.set(machineId, job)
-    const before = this.#results.get(machineId)?.facts ?? null
+    const previousFacts = this.#results.get(machineId)?.facts ?? null
     const step = 'Queued'
-    let current: MachineCheck = { machineId, state: 'waiting', step, at: null, facts: before, findings: [] }
+    let current: MachineCheck = {
+      machineId,
+      state: 'waiting',
+      step,
+      at: null,
+      facts: previousFacts,
+      findings: [],
+    }
     const update = (check: Partial<MachineCheck>): void => {
       if (job.signal.aborted) return
       current = { ...current, ...check }
@@ -129,7 +138,8 @@ export class MachineChecker {
       release = await this.#slots.acquire(job.signal)
       update({ state: 'checking', step: 'Logging in' })
       // Log in again, in case the user was added to the docker or sudo group since the last check.
-      if (before?.docker.permitted === false || before?.root === 'none') this.#deps.resetConnection(machineId)
+      if (previousFacts?.docker.permitted === false || previousFacts?.root === 'none')
+        this.#deps.resetConnection(machineId)
       const host = this.#deps.host(machineId)
       const onStep = (step: string): void => update({ step })
       const { facts, findings } = await this.#deps.probes.machine({ machineId, host, onStep }, job.signal)

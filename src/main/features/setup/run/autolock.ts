@@ -11,8 +11,8 @@ import {
   readUnlockKey,
   waitForMembership,
 } from '../../cluster/index.ts'
-import type { SwarmMembership } from '../../../core/docker/membership.ts'
-import { retryIfStalled, isLeaderless } from '../../../core/state/leaderless.ts'
+import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './lockedEngine.ts'
 import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'

@@ -7,7 +7,7 @@ import {
   leaveSwarm,
   readMembership,
   type SwarmMembership,
-} from '../../../core/docker/membership.ts'
+} from '../../../core/docker/swarmMembership.ts'
 import { changeNode } from '../../nodes/index.ts'
 import type { MachineSpec, RunSpec } from '../setupDocument.ts'
 import { readJoinParams, type JoinParams } from './joinParams.ts'
@@ -60,17 +60,18 @@ export const join: StepHandler = {
     const isMember = before.state === 'active' && before.nodeId !== null
     if (isMember && !isInTargetSwarm(before, context.spec)) throw otherSwarmError(machine.name, before)
     // The server may have a node ID that the swarm no longer lists, for example if it was down during an undo.
-    const listed = isMember ? await listNodesWithRetry(manager, context.signal) : []
-    let nodeId = listed.find(({ id }) => id === before.nodeId)?.id ?? null
+    const listedNodes = isMember ? await listNodesWithRetry(manager, context.signal) : []
+    let nodeId = listedNodes.find(({ id }) => id === before.nodeId)?.id ?? null
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
       // Read the join parameters first to confirm quorum, because a partially joined manager must not leave without it.
       const joinParams = await readJoinParams(context, machine, manager)
-      const stale = await leavePartialJoin(context, machine, engine)
+      const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)
       remark = joinParams.remark
-      if (stale !== null && stale !== nodeId) await removeNode(manager, stale, context.signal)
+      if (staleNodeId !== null && staleNodeId !== nodeId)
+        await removeNode(manager, staleNodeId, context.signal)
     }
     recordNode(context, machine, nodeId)
     await waitUntilReady(context, machine, manager, nodeId)

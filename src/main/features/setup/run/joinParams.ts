@@ -1,7 +1,7 @@
 // Reads the current join token and manager addresses.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readJoinToken, readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import { readJoinToken, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { waitForNewManagers, findStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'

@@ -1,5 +1,5 @@
 import { AppError } from '../../../../shared/errors.ts'
-import { leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import { leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './lockedEngine.ts'
 import { canForceLeave, assertUnlocked } from './swarmOwnership.ts'

@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { changeNode, waitForManagers } from '../../nodes/index.ts'
-import { retryDuringElection } from '../../../core/state/leaderless.ts'
+import { retryDuringElection } from '../../../core/state/leaderElection.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { findStaleAddress, assertNoStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
@@ -51,16 +51,17 @@ async function checkMachine(context: RunContext, machine: MachineSpec): Promise<
     throw withMachineName(machine.name, error)
   }
   if (membership.state === 'locked') membership = await unlockMachine(context, machine, membership)
-  const ours = isInTargetSwarm(membership, spec)
+  const isInSwarm = isInTargetSwarm(membership, spec)
   const isPartial =
     membership.state === 'pending' || membership.state === 'error'
       ? isStarted && canForceLeave(membership, spec)
-      : !ours &&
+      : !isInSwarm &&
         isStarted &&
         spec.first === machine.id &&
         (await isPartiallyCreated(engine, membership, context.signal))
-  if (membership.state !== 'inactive' && !ours && !isPartial) throw otherSwarmError(machine.name, membership)
-  if (ours && membership.nodeId !== null) {
+  if (membership.state !== 'inactive' && !isInSwarm && !isPartial)
+    throw otherSwarmError(machine.name, membership)
+  if (isInSwarm && membership.nodeId !== null) {
     context.updateSpec({ nodeIds: { ...context.spec.nodeIds, [machine.id]: membership.nodeId } })
   }
   return membership
@@ -81,9 +82,10 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
   }
   const nodes = await listNodes(engine, context.signal)
   if (context.spec.machines.some(({ role }) => role === 'manager')) {
-    const own = nodes.find(({ id }) => id === membership.nodeId)
-    const old = own === undefined ? null : findStaleAddress(own, membership.nodeAddress)
-    assertNoStaleAddress(old === null ? [] : [old])
+    const connectedNode = nodes.find(({ id }) => id === membership.nodeId)
+    const staleAddress =
+      connectedNode === undefined ? null : findStaleAddress(connectedNode, membership.nodeAddress)
+    assertNoStaleAddress(staleAddress === null ? [] : [staleAddress])
   }
   context.updateSpec({
     swarmId: membership.swarmId,

@@ -3,7 +3,7 @@
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
-import { isLeaderless } from '../../../core/state/leaderless.ts'
+import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { joinedManagers } from './managerEngine.ts'
 import { listNodesWithRetry, removeNode } from './nodeOperations.ts'

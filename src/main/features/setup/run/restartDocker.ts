@@ -40,7 +40,7 @@ const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() 
 export async function repairOverlayNetworking(context: RunContext): Promise<string> {
   const { spec, tools, signal } = context
   const joined = spec.machines.filter(({ id }) => spec.nodeIds[id] !== undefined)
-  const lacking = await Promise.all(
+  const hasBrokenOverlays = await Promise.all(
     joined.map(async ({ id }) => {
       try {
         return await lacksOverlays(await tools.host(id).engine(signal), signal)
@@ -52,7 +52,7 @@ export async function repairOverlayNetworking(context: RunContext): Promise<stri
     }),
   )
   const restarted: string[] = []
-  for (const machine of joined.filter((_, index) => lacking[index])) {
+  for (const machine of joined.filter((_, index) => hasBrokenOverlays[index])) {
     context.report(`Restarting Docker on ${machine.name} because it cannot create overlay networks`)
     if (await restartDocker(context, machine)) restarted.push(machine.name)
   }
@@ -72,28 +72,28 @@ export const restartDocker = (context: RunContext, machine: MachineSpec): Promis
 async function restartUntilHealthy(context: RunContext, machine: MachineSpec): Promise<boolean> {
   const { signal, tools } = context
   const { id, name, role } = machine
-  for (let starts = 1; ; starts += 1) {
+  for (let restartCount = 1; ; restartCount += 1) {
     // With autolock, a manager restarts locked. Read the key first, so that nothing is stopped if that fails.
     const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
-    let found: RaftMachine
+    let nodeInfo: RaftMachine
     try {
-      found = await inspectForRestart(context, machine)
+      nodeInfo = await inspectForRestart(context, machine)
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       return false
     }
     // Use a separate signal, so that a user stop or step timeout cannot leave Docker down or locked.
     const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
-    const down = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
-    for await (const { detail } of restart(down, found, uncancelable.signal)) context.report(detail)
+    const job = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
+    for await (const { detail } of restart(job, nodeInfo, uncancelable.signal)) context.report(detail)
     await waitForRejoin(uncancelable, machine, { key, timeoutMs: READY_TIMEOUT_MS + tools.electionMs })
     signal.throwIfAborted()
     await waitUntilReady(context, machine)
     if (!(await lacksOverlays(await tools.host(id).engine(signal), signal))) return true
-    if (starts === MAX_DOCKER_RESTARTS) {
+    if (restartCount === MAX_DOCKER_RESTARTS) {
       throw new AppError(
         'engine.failed',
-        `${name} still cannot create overlay networks after ${starts} Docker restarts.`,
+        `${name} still cannot create overlay networks after ${restartCount} Docker restarts.`,
         { hint: 'Check the Docker daemon log on the server.' },
       )
     }
@@ -114,9 +114,12 @@ async function inspectForRestart(
   ).map((each) => parseRecord(container, each, 'a container'))
   const isTask = ({ Labels }: z.infer<typeof container>): boolean =>
     Labels?.['com.docker.swarm.task.id'] !== undefined
-  const stopping = running.filter((each) => !mayStopTasks || !isTask(each)).length
-  if (stopping > 0) {
-    throw new AppError('engine.conflict', `Restarting Docker on ${name} would stop ${stopping} containers.`)
+  const affectedCount = running.filter((each) => !mayStopTasks || !isTask(each)).length
+  if (affectedCount > 0) {
+    throw new AppError(
+      'engine.conflict',
+      `Restarting Docker on ${name} would stop ${affectedCount} containers.`,
+    )
   }
   const machine = await inspectRaftNode(await host.shell(signal), await dockerRootDir(engine, signal), signal)
   requireDockerService(machine, name)

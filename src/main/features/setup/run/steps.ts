@@ -72,15 +72,15 @@ export function buildRemoveSteps(run: RunState): Step[] {
     toStep(run, usageStep, checkSwarmUsage),
     ...workers.map((machine) => removalStep(machine, ['look'])),
   ]
-  let before = ['look', ...workers.map(({ id }) => `out:${id}`)]
+  let dependencyIds = ['look', ...workers.map(({ id }) => `out:${id}`)]
   // Managers leave in reverse join order.
-  const inOrder = [
+  const orderedManagers = [
     ...managers.filter(({ id }) => id !== spec.first).toReversed(),
     ...managers.filter(({ id }) => id === spec.first),
   ]
-  for (const machine of inOrder) {
-    steps.push(removalStep(machine, before))
-    before = [`out:${machine.id}`]
+  for (const machine of orderedManagers) {
+    steps.push(removalStep(machine, dependencyIds))
+    dependencyIds = [`out:${machine.id}`]
   }
   return steps
 }

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import type { SwarmMembership } from '../../../core/docker/membership.ts'
+import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { parseList } from '../../../core/docker/fieldSchemas.ts'
 import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'

@@ -97,10 +97,10 @@ function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): Rea
   const schedulable = nodes.filter(
     ({ state, availability }) => state === 'ready' && availability === 'active',
   )
-  const before = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
+  const existingNodes = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
   return new Map(
     schedulable
-      .filter((node) => own.has(node.id) || before.includes(node))
+      .filter((node) => own.has(node.id) || existingNodes.includes(node))
       .map(({ id, hostname }) => [id, hostname]),
   )
 }
@@ -163,15 +163,16 @@ function createReadinessCheck(
   let lastAllReadyAt = Date.now()
   return async () => {
     const nodes = await listNodes(engine, signal)
-    const lost = [...names].flatMap(([id, name]) =>
+    const notReadyNames = [...names].flatMap(([id, name]) =>
       nodes.find((node) => node.id === id)?.state === 'ready' ? [] : [name],
     )
-    if (lost.length === 0) {
+    if (notReadyNames.length === 0) {
       lastAllReadyAt = Date.now()
       return ''
     }
-    if (Date.now() - lastAllReadyAt > NOT_READY_GRACE_MS + tools.electionMs) throw notReadyError(lost)
-    return `; ${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} not ready yet`
+    if (Date.now() - lastAllReadyAt > NOT_READY_GRACE_MS + tools.electionMs)
+      throw notReadyError(notReadyNames)
+    return `; ${notReadyNames.join(', ')} ${notReadyNames.length === 1 ? 'is' : 'are'} not ready yet`
   }
 }
 

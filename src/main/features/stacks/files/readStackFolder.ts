@@ -72,10 +72,10 @@ export async function readStackFolder(
     const text = reader.textOf(next)
     if (text === null) continue
     const directory = next.includes('/') ? next.slice(0, next.lastIndexOf('/')) : ''
-    const { files, compose: more, mounts } = findReferencedFiles(text)
+    const { files, compose: includedFiles, mounts } = findReferencedFiles(text)
     for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
     for (const each of mounts) await reader.readOptional(joinRelative(directory, each), 'mount')
-    for (const each of more) {
+    for (const each of includedFiles) {
       const includedPath = joinRelative(directory, each)
       if (yamlExtension.test(includedPath)) {
         await reader.readOptional(includedPath, 'compose')
@@ -192,29 +192,29 @@ class StackFileReader {
   async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
     if (this.#files.has(path)) return
-    const full = await resolveLinks(join(this.#folder, path), this.#index)
-    if (full === null) return
-    if (!isInsideFolder(this.#root, full)) {
+    const fullPath = await resolveLinks(join(this.#folder, path), this.#index)
+    if (fullPath === null) return
+    if (!isInsideFolder(this.#root, fullPath)) {
       if (role !== 'compose') return
       throw invalidPathError(
         `${path} points outside ${this.#root}.`,
         'Only files inside the folder are read. Copy the file there and update the path that refers to it.',
       )
     }
-    const stats = await stat(full)
+    const stats = await stat(fullPath)
     if (stats.isDirectory()) {
-      if (role === 'mount') await this.#readMountedFolder(path, full)
+      if (role === 'mount') await this.#readMountedFolder(path, fullPath)
       return
     }
     if (!stats.isFile()) return
     if (role === 'mount' && stats.size > MAX_MOUNT_BYTES) return
     if (stats.size > MAX_FILE_BYTES)
       throw invalidPathError(`${path} is larger than ${formatPreciseBytes(MAX_FILE_BYTES)}.`, tooLargeHint)
-    await this.#read(path, full)
+    await this.#read(path, fullPath)
   }
 
-  async #readMountedFolder(path: string, full: string): Promise<void> {
-    const all = await readdir(full, { recursive: true, withFileTypes: true }).catch(() => [])
+  async #readMountedFolder(path: string, fullPath: string): Promise<void> {
+    const all = await readdir(fullPath, { recursive: true, withFileTypes: true }).catch(() => [])
     const found = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
     const files = found.filter(
       (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
@@ -225,13 +225,16 @@ class StackFileReader {
     )
     if (sizes.reduce((sum, size) => sum + size, 0) > MAX_MOUNT_BYTES) return
     for (const each of files) {
-      const inside = relativePosixPath(full, join(each.parentPath, each.name))
-      await this.readOptional(path === '' ? inside : `${path.replace(/\/$/, '')}/${inside}`, 'file')
+      const relativePath = relativePosixPath(fullPath, join(each.parentPath, each.name))
+      await this.readOptional(
+        path === '' ? relativePath : `${path.replace(/\/$/, '')}/${relativePath}`,
+        'file',
+      )
     }
   }
 
-  async #read(path: string, full: string): Promise<void> {
-    const file = await open(full, 'r').catch((cause: unknown) => {
+  async #read(path: string, fullPath: string): Promise<void> {
+    const file = await open(fullPath, 'r').catch((cause: unknown) => {
       throw invalidPathError(`${path} in ${this.#folder} cannot be read.`, 'Check its permissions.', cause)
     })
     try {

@@ -63,10 +63,10 @@ const metaFile = z.object({
 
 /** Strips quotes around the value, as in an env file. */
 function parseAssignment(line: string): [string, string] {
-  const at = line.indexOf('=')
-  return at === -1
+  const separatorIndex = line.indexOf('=')
+  return separatorIndex === -1
     ? [line.trim(), '']
-    : [line.slice(0, at).trim(), line.slice(at + 1).replace(/^(["'])(.*)\1$/s, '$2')]
+    : [line.slice(0, separatorIndex).trim(), line.slice(separatorIndex + 1).replace(/^(["'])(.*)\1$/s, '$2')]
 }
 
 const stripLeadingSlashes = (path: string): string => path.replace(/^(?:\.?\/)+/, '')
@@ -90,8 +90,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
   const [first] = routes
   // The form's main domain field sets one of these variables. Each of the others gets its own field.
   const hosts = Object.keys(variables).filter((name) => usesDomain(variables[name] ?? ''))
-  const main = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
-  const others = first === undefined ? [] : hosts.filter((name) => name !== main)
+  const mainDomainVariable = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
+  const others = first === undefined ? [] : hosts.filter((name) => name !== mainDomainVariable)
   const fields = [
     ...others.map((name) => domainField(name)),
     ...Object.entries(variables).flatMap(([name, text]) => fieldOf(name, text) ?? []),
@@ -125,7 +125,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       const compose = adaptDokployCompose(folder.compose)
       const ports = routes.map((_, index) => (port === null ? null : index === 0 ? port : freePort(port + 1)))
       const hostOf = (name: string): string => {
-        if (name === main || domain === '') return host
+        if (name === mainDomainVariable || domain === '') return host
         return answers.values[name] || `${toSubdomain(name)}.${domain}`
       }
       const resolved = new Map<string, string>()
@@ -135,17 +135,17 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
         if (found !== undefined) return found
         resolving.add(name)
         const text = variables[name] ?? ''
-        const fixed = usesDomain(text)
+        const presetValue = usesDomain(text)
           ? text.replaceAll('${domain}', () => hostOf(name))
           : (previousValues[name] ?? (answers.values[name] || undefined))
         // A variable that is just `${password}` gets a new value, even if another variable is named `password`.
         const helper = /^\$\{([^}]+)\}$/.exec(text)?.[1] ?? ''
         const next =
-          fixed === undefined
+          presetValue === undefined
             ? (generateValue(helper, context) ?? interpolate(withDefaults(text)))
             : usesDomain(text)
-              ? interpolate(fixed)
-              : fixed
+              ? interpolate(presetValue)
+              : presetValue
         resolving.delete(name)
         resolved.set(name, next)
         return next
@@ -201,10 +201,10 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
           encoding: 'utf8',
         })
       const domainOf = (text: string): string => {
-        const named = interpolate(text)
-        if (named.endsWith(domain) || Object.values(answers.values).includes(named)) return named
+        const hostname = interpolate(text)
+        if (hostname.endsWith(domain) || Object.values(answers.values).includes(hostname)) return hostname
         // The template uses a placeholder domain, such as app.yourdomain.com.
-        return text === first?.host ? domain : `${named.split('.')[0]}.${domain}`
+        return text === first?.host ? domain : `${hostname.split('.')[0]}.${domain}`
       }
       const resolvedVariables = Object.fromEntries(
         Object.keys(variables).map((name) => [name, resolve(name)]),

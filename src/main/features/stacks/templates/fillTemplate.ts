@@ -48,12 +48,12 @@ export async function fillTemplate(
     )
   if (entry.site !== null && answers.domain === '' && answers.port === null)
     throw new AppError('input.invalid', `Without a domain, ${entry.name} needs a port.`, { field: 'port' })
-  const taken = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
-  if (answers.port !== null) taken.add(answers.port)
+  const usedPorts = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
+  if (answers.port !== null) usedPorts.add(answers.port)
   const freePort = (from: number): number => {
     let free = from
-    while (taken.has(free)) free += 1
-    taken.add(free)
+    while (usedPorts.has(free)) free += 1
+    usedPorts.add(free)
     return free
   }
   const anyNode = node ?? nodes.find(({ role }) => role === 'manager')
@@ -106,10 +106,10 @@ function withSites(
   const files = source.files.map((file) => {
     if (!source.compose.includes(file.path)) return file
     const document = parseDocument(file.text)
-    const own = sites.filter(({ service }) => document.hasIn(['services', service]))
-    if (own.length === 0) return file
-    for (const site of own) {
-      const siblings = own.filter(({ service }) => service === site.service)
+    const sitesInFile = sites.filter(({ service }) => document.hasIn(['services', service]))
+    if (sitesInFile.length === 0) return file
+    for (const site of sitesInFile) {
+      const siblings = sitesInFile.filter(({ service }) => service === site.service)
       const name = routerName(stack, site, siblings.indexOf(site))
       if (site.domain !== '' && proxy !== null) addRoute(document, site, proxy, name, siblings.length > 1)
       if (site.published !== null) publishPort(document, site, site.published)

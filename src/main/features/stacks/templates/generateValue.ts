@@ -16,8 +16,8 @@ export interface GeneratorContext {
 export function generateValue(helper: string, { domain, freePort, values }: GeneratorContext): string | null {
   const [name = '', first = '', second = ''] = helper.split(':')
   const length = (fallback: number): number => Math.min(Number(first) || fallback, 4096)
-  const at = helper.slice(name.length + 1)
-  const now = at === '' ? Date.now() : Date.parse(at)
+  const dateArgument = helper.slice(name.length + 1)
+  const now = dateArgument === '' ? Date.now() : Date.parse(dateArgument)
   switch (name) {
     case 'domain':
       return domain

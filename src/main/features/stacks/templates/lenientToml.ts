@@ -16,12 +16,12 @@ export function parseLenientToml(text: string): unknown {
     } catch (error) {
       if (!(error instanceof TomlError)) throw error
       const line = lines[error.line - 1] ?? ''
-      const at = line.lastIndexOf('\\', error.column - 1)
-      if (!error.message.includes('escape sequence') || at === -1 || fixes === MAX_ESCAPE_FIXES) {
+      const backslashIndex = line.lastIndexOf('\\', error.column - 1)
+      if (!error.message.includes('escape sequence') || backslashIndex === -1 || fixes === MAX_ESCAPE_FIXES) {
         const reason = error.message.split('\n')[0]?.replace('Invalid TOML document: ', '')
         throw new Error(`template.toml, line ${error.line}: ${reason}.`, { cause: error })
       }
-      lines[error.line - 1] = `${line.slice(0, at)}\\${line.slice(at)}`
+      lines[error.line - 1] = `${line.slice(0, backslashIndex)}\\${line.slice(backslashIndex)}`
     }
   }
 }

@@ -2,10 +2,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { createGitRunner, type GitDeps } from '../../../core/git/cloneGit.ts'
-import { mergeFiles } from '../files/newestFiles.ts'
+import { mergeFiles } from '../files/fetchNewestFiles.ts'
 import { fillTemplate, type TemplateTarget } from './fillTemplate.ts'
 import { digestOf, type Origin, type Template } from './template.ts'
 
@@ -20,21 +20,21 @@ export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =
  */
 export async function upgradeTemplate(
   template: Template,
-  before: StackSource & Required<Pick<StackSource, 'template'>>,
+  deployedSource: StackSource & Required<Pick<StackSource, 'template'>>,
   stack: string,
   previousValues: StackSource['env'],
   target: TemplateTarget,
   git: GitDeps,
   signal: AbortSignal,
 ): Promise<StackSource> {
-  const { answers, compose, files } = before.template
+  const { answers, compose, files } = deployedSource.template
   const created = await fillTemplate(template, { stack, answers, previousValues }, target, signal)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-template-'))
   try {
-    const newest = created.files.filter(({ path }) => before.kept?.includes(path) !== true)
+    const newest = created.files.filter(({ path }) => deployedSource.kept?.includes(path) !== true)
     const next = await Promise.all(
       newest.map(async (theirs) => {
-        const ours = before.files.find(({ path }) => path === theirs.path)
+        const ours = deployedSource.files.find(({ path }) => path === theirs.path)
         if (ours === undefined || digestOf(ours.text) === files[theirs.path]) return theirs
         if (theirs.path !== created.compose[0]) return ours
         const text = await mergeFiles(
@@ -47,11 +47,11 @@ export async function upgradeTemplate(
         return { ...theirs, text }
       }),
     )
-    const added = before.files.filter(
+    const added = deployedSource.files.filter(
       ({ path }) => !Object.hasOwn(files, path) && next.every((each) => each.path !== path),
     )
     return {
-      ...before,
+      ...deployedSource,
       files: [...next, ...added],
       // Return only changed variables. The others are inherited from the previous revision.
       env: Object.fromEntries(

@@ -167,10 +167,10 @@ export async function readTaskOutput(engine: Engine, taskId: string, signal: Abo
 /** Each frame has an 8-byte header (stream, three zeros, length), followed by its text. */
 function demultiplex(bytes: Buffer): string {
   let text = ''
-  for (let at = 0; at + 8 <= bytes.length;) {
-    const length = bytes.readUInt32BE(at + 4)
-    text += bytes.toString('utf8', at + 8, at + 8 + length)
-    at += 8 + length
+  for (let offset = 0; offset + 8 <= bytes.length;) {
+    const length = bytes.readUInt32BE(offset + 4)
+    text += bytes.toString('utf8', offset + 8, offset + 8 + length)
+    offset += 8 + length
   }
   return text
 }

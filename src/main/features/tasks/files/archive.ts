@@ -90,13 +90,13 @@ export async function listArchive(
   path: string,
   signal: AbortSignal,
 ): Promise<Omit<Listing, 'hasShell'>> {
-  const { kind, path: real } = await statPath(container, path, signal)
+  const { kind, path: resolvedPath } = await statPath(container, path, signal)
   if (kind !== 'folder') throw new AppError('engine.invalid', `${path} in ${container.name} is not a folder.`)
-  const archive = await readArchive(container, real, signal)
+  const archive = await readArchive(container, resolvedPath, signal)
   const tar = extract()
   const deadline = Date.now() + LIST_TIMEOUT_MS
-  let read = 0
-  archive.on('data', (chunk: Buffer) => (read += chunk.length))
+  let bytesRead = 0
+  archive.on('data', (chunk: Buffer) => (bytesRead += chunk.length))
   archive.on('error', (error) => tar.destroy(error))
   archive.pipe(tar)
   const files = new Map<string, ListedFile>()
@@ -105,12 +105,12 @@ export async function listArchive(
   for await (const entry of tar) {
     const segments = entry.header.name.split('/').filter((part) => part !== '' && part !== '.')
     // Entries are prefixed with the folder's name, except in the root folder.
-    const relative = real === '/' ? segments : segments.slice(1)
-    const [name, ...deeper] = relative
+    const relative = resolvedPath === '/' ? segments : segments.slice(1)
+    const [name, ...nestedSegments] = relative
     if (name === undefined) self = fileOf('.', entry.header)
-    else if (deeper.length === 0) files.set(name, fileOf(name, entry.header))
+    else if (nestedSegments.length === 0) files.set(name, fileOf(name, entry.header))
     entry.resume()
-    if (read > MAX_ARCHIVE_BYTES || Date.now() > deadline) {
+    if (bytesRead > MAX_ARCHIVE_BYTES || Date.now() > deadline) {
       isTruncated = true
       break
     }

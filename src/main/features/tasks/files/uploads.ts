@@ -58,9 +58,9 @@ export class Uploads {
         },
       )
     const { files: entries, self, hasShell } = await listFolder(container, folder, signal)
-    const known = new Map(entries.map((each) => [each.name, each]))
+    const existingFiles = new Map(entries.map((each) => [each.name, each]))
     const topLevel = new Map(files.map(({ name }) => [firstSegmentOf(name), name.includes('/')]))
-    const existing = [...topLevel.keys()].flatMap((name) => known.get(name) ?? [])
+    const existing = [...topLevel.keys()].flatMap((name) => existingFiles.get(name) ?? [])
     const typeMismatch = existing.find(({ name, opens }) => opens !== topLevel.get(name))
     if (typeMismatch !== undefined)
       throw new AppError(
@@ -70,12 +70,15 @@ export class Uploads {
       )
     if (existing.length > 0 && !replace) return { id: null, existing: existing.map(({ name }) => name) }
     const tempPrefix = hasShell ? `.swarmdeck-${randomBytes(6).toString('hex')}-` : null
-    if (tempPrefix !== null) await probe(container, folder, `${tempPrefix}probe`, signal)
+    if (tempPrefix !== null) await assertUploadVisible(container, folder, `${tempPrefix}probe`, signal)
     const id = randomUUID()
     const buffer = new UploadBuffer()
     const stop = new AbortController()
     const owner = self === null ? { uid: 0, gid: 0 } : { uid: self.uid, gid: self.gid }
-    const done = write({ container, folder, files, known, owner, tempPrefix, buffer }, stop.signal)
+    const done = write(
+      { container, folder, files, known: existingFiles, owner, tempPrefix, buffer },
+      stop.signal,
+    )
     done.then(
       () => onEnd(null),
       (error: unknown) => {
@@ -185,7 +188,7 @@ export const moveScript = [
 
 /** @param tempNames maps each top-level name to the name that it is first written under */
 function* entriesOf(
-  { files, known, owner, tempPrefix, buffer }: WriteJob,
+  { files, known: existingFiles, owner, tempPrefix, buffer }: WriteJob,
   tempNames: ReadonlyMap<string, string>,
 ): Generator<TarEntry> {
   const created = new Set<string>()
@@ -201,12 +204,12 @@ function* entriesOf(
       created.add(folder)
       yield { path: folder, mode: 0o755, owner, mtime: new Date(), content: { kind: 'folder' } }
     }
-    const before = known.get(name)
-    const isReplaced = before?.kind === 'file'
+    const existingFile = existingFiles.get(name)
+    const isReplaced = existingFile?.kind === 'file'
     yield {
       path,
-      mode: isReplaced ? before.mode : 0o644,
-      owner: isReplaced ? { uid: before.uid, gid: before.gid } : owner,
+      mode: isReplaced ? existingFile.mode : 0o644,
+      owner: isReplaced ? { uid: existingFile.uid, gid: existingFile.gid } : owner,
       mtime: new Date(),
       content: { kind: 'file', size: bytes, read: () => buffer.take(bytes) },
     }
@@ -244,7 +247,7 @@ async function putArchive(
 }
 
 /** Uploads an empty test file to detect tmpfs folders, where Docker's uploads are invisible to the container. */
-async function probe(
+async function assertUploadVisible(
   container: TaskContainer,
   folder: string,
   file: string,

@@ -5,7 +5,7 @@ import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { appSource, appOverrides, type App } from '../../../../shared/model/app.ts'
-import { actionFields } from '../mappings.ts'
+import { actionFields } from '../routeMappings.ts'
 import {
   atField,
   LONG_WAIT_SECONDS,

@@ -155,17 +155,20 @@ async function readTrigger(
     const base = current?.kind === 'load' ? current : { kind: 'load', figure: 'cpu' }
     return parseInput(z.object({ load: loadTrigger }), { load: { ...base, ...limits } }).load
   }
-  const before = current?.kind === 'schedule' ? current : undefined
-  const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body
+  const currentSchedule = current?.kind === 'schedule' ? current : undefined
+  const {
+    timeZone = currentSchedule?.timeZone ?? localTimeZone,
+    catchUp = currentSchedule?.catchUp ?? true,
+  } = body
   // Parse an interval again if the time zone changes, because its start date is in local time.
-  const movesInterval = before?.interval !== undefined && timeZone !== before.timeZone
-  const text = body.schedule ?? (movesInterval ? before.words : undefined)
-  if (text === undefined) return before && { ...before, timeZone, catchUp }
+  const movesInterval = currentSchedule?.interval !== undefined && timeZone !== currentSchedule.timeZone
+  const text = body.schedule ?? (movesInterval ? currentSchedule.words : undefined)
+  if (text === undefined) return currentSchedule && { ...currentSchedule, timeZone, catchUp }
   const { next: _, ...schedule } = await client.automation.readSchedule(
     { schedule: text, timeZone },
     { signal },
   )
-  return { kind: 'schedule', ...schedule, catchUp, ...(before?.once === true && { once: true }) }
+  return { kind: 'schedule', ...schedule, catchUp, ...(currentSchedule?.once === true && { once: true }) }
 }
 
 async function changeTrigger(request: RestRequest, body: Trigger): Promise<AutomationRule['when']> {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ImageInventory, NodeSpace } from '../../../../shared/model/image.ts'
-import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/freeSpace.ts'
+import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/prunePlan.ts'
 import { parseDuration } from '../../../../shared/text/units.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
 import { operationQuery, runAction } from '../operation.ts'
@@ -34,8 +34,8 @@ export const prune: Handler = {
   query: operationQuery,
   body: pruneBody,
   async run(request) {
-    const { nodes: named, unused, unknown, dryRun } = parseInput(pruneBody, request.body)
-    const nodes = await resolveNodeIds(request, named)
+    const { nodes: requestedNodes, unused, unknown, dryRun } = parseInput(pruneBody, request.body)
+    const nodes = await resolveNodeIds(request, requestedNodes)
     const keepHours = typeof unused === 'string' ? parseHours(unused) : 1
     const input = {
       ...defaultPruneOptions,

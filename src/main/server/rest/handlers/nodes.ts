@@ -94,12 +94,12 @@ export const listUnreached = (nodes: readonly NodeReadStatus[]): readonly object
 /** Defaults to all ready nodes. Throws `engine.notFound` for an unknown node. */
 export async function resolveNodeIds(
   request: RestRequest,
-  given: readonly string[] | undefined,
+  references: readonly string[] | undefined,
 ): Promise<string[]> {
   const { client, signal } = request
   const nodes = await client.nodes.list({ connectionId: await resolveConnection(request) }, { signal })
-  if (given === undefined) return nodes.filter(({ state }) => state === 'ready').map(({ id }) => id)
-  return given.map((reference) => {
+  if (references === undefined) return nodes.filter(({ state }) => state === 'ready').map(({ id }) => id)
+  return references.map((reference) => {
     const node = nodes.find(({ id, hostname }) => id === reference || hostname === reference)
     if (node === undefined)
       throw new AppError('engine.notFound', `There is no node ${reference} in this swarm.`)

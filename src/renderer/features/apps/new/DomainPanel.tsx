@@ -13,7 +13,7 @@ import { formatList } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import classes from './NewApp.module.css'
-import type { Edits } from './newApp.ts'
+import type { Edits } from './newAppForm.ts'
 
 export interface DomainPanelProps {
   readonly domain: string
@@ -26,7 +26,11 @@ export interface DomainPanelProps {
   readonly onChange: (changes: Partial<Edits>) => void
 }
 
-const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
+const monoInputProps = {
+  autoComplete: 'off',
+  spellCheck: false,
+  classNames: { input: classes.mono ?? '' },
+} as const
 
 export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }: DomainPanelProps) {
   const { nodes } = useCluster()
@@ -37,7 +41,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
       <div className={classes.fields}>
         <div className={classes.domain}>
           <TextInput
-            {...plain}
+            {...monoInputProps}
             label="Domain"
             placeholder="none (use a published port)"
             value={domain}
@@ -45,7 +49,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
             error={errors['address']}
           />
           <TextInput
-            {...plain}
+            {...monoInputProps}
             label="Path"
             placeholder="/"
             value={edits.path ?? ''}

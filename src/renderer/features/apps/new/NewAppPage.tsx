@@ -22,8 +22,8 @@ import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { usePreview } from '../../actions/ActionForm.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
-import { DeliveryPanel } from './DeliveryPanel.tsx'
-import { DetectedPanel } from './DetectedPanel.tsx'
+import { ImageDistributionPanel } from './ImageDistributionPanel.tsx'
+import { DetectedSettingsPanel } from './DetectedSettingsPanel.tsx'
 import classes from './NewApp.module.css'
 import {
   createSecret,
@@ -40,8 +40,8 @@ import {
   withoutVariables,
   type Edits,
   type NewSecret,
-} from './newApp.ts'
-import { OutcomePanel } from './OutcomePanel.tsx'
+} from './newAppForm.ts'
+import { DeployPreviewPanel } from './DeployPreviewPanel.tsx'
 import { RepositoryPanel } from './RepositoryPanel.tsx'
 import { RuntimePanel } from './RuntimePanel.tsx'
 import { useRepository, type RepositoryInspection } from './useRepository.ts'
@@ -53,7 +53,7 @@ interface Draft {
 }
 /** The last submitted form per cluster and app name, so that a failed deploy can be edited and retried. */
 const drafts = new Map<string, Draft>()
-const empty: Draft = { source: { url: '', ref: '', path: '' }, edits: {} }
+const emptyDraft: Draft = { source: { url: '', ref: '', path: '' }, edits: {} }
 
 export function NewAppPage() {
   const { connection, services, nodes } = useCluster()
@@ -61,16 +61,16 @@ export function NewAppPage() {
   const navigate = useNavigate()
   const blocked = useBlocked()
   const [search] = useSearchParams()
-  const draft = drafts.get(`${connection.id} ${search.get('again') ?? ''}`) ?? empty
+  const draft = drafts.get(`${connection.id} ${search.get('again') ?? ''}`) ?? emptyDraft
   const [source, setSource] = useState(draft.source)
   const [edits, setEdits] = useState(draft.edits)
-  const change = (changes: Partial<Edits>) => setEdits((before) => ({ ...before, ...changes }))
+  const change = (changes: Partial<Edits>) => setEdits((previous) => ({ ...previous, ...changes }))
   const repository = useRepository(source)
   const { found, refs } = repository
   const hasCommits = refs === undefined || refs.branches.length > 0
   const { plan, isPlanned, planError } = usePlan(found, edits)
-  const saving = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
-  const saveDockerfile = saving?.disabledReason === null && edits.saveDockerfile === true
+  const saveOption = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
+  const saveDockerfile = saveOption?.disabledReason === null && edits.saveDockerfile === true
   // If an earlier attempt already committed the Dockerfile, clear the edits that it contains.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
@@ -111,7 +111,7 @@ export function NewAppPage() {
   )
   const errors = validated?.errors ?? {}
   const action = validated?.data ?? null
-  const missing =
+  const formProblem =
     plan === null
       ? null
       : planError !== null
@@ -127,7 +127,7 @@ export function NewAppPage() {
           })
 
   const [debouncedAction] = useDebouncedValue(action, 250)
-  const { preview, isCurrent, error } = useOutcome(connection.id, debouncedAction, secretNames)
+  const { preview, isCurrent, error } = useDeployPreview(connection.id, debouncedAction, secretNames)
   /** Opens the new app's page. Not called if the user has already left this page. */
   const showApp = () => {
     drafts.set(`${connection.id} ${name}`, { source, edits })
@@ -137,8 +137,8 @@ export function NewAppPage() {
     ? repository.isReading
       ? 'The repository is being read'
       : 'The repository has not been read yet'
-    : missing !== null
-      ? missing.text
+    : formProblem !== null
+      ? formProblem.text
       : error !== null
         ? error.message
         : !isPlanned || action === null || debouncedAction !== action || !isCurrent
@@ -154,14 +154,14 @@ export function NewAppPage() {
           <div className={classes.column}>
             <RepositoryPanel
               source={source}
-              onChange={(changes) => setSource((before) => ({ ...before, ...changes }))}
+              onChange={(changes) => setSource((previous) => ({ ...previous, ...changes }))}
               repository={repository}
             />
             {plan !== null && (
               <>
-                <DetectedPanel
+                <DetectedSettingsPanel
                   plan={plan}
-                  saving={saving}
+                  saving={saveOption}
                   planError={planError}
                   edits={edits}
                   errors={errors}
@@ -176,7 +176,7 @@ export function NewAppPage() {
                     errors={errors}
                     onChange={change}
                   />
-                  <DeliveryPanel edits={edits} errors={errors} onChange={change} />
+                  <ImageDistributionPanel edits={edits} errors={errors} onChange={change} />
                 </div>
               </>
             )}
@@ -192,7 +192,7 @@ export function NewAppPage() {
                 onChange={change}
               />
             )}
-            <OutcomePanel isKnown={debouncedAction !== null} preview={preview} error={error} />
+            <DeployPreviewPanel isKnown={debouncedAction !== null} preview={preview} error={error} />
           </div>
         </div>
       </div>
@@ -200,16 +200,16 @@ export function NewAppPage() {
         {createError !== null && <ErrorNotice title={`${name} was not created.`} error={createError} />}
         <div className={classes.actions}>
           <div className={classes.command}>
-            {missing !== null ? (
+            {formProblem !== null ? (
               <p className={classes.missing} role="status">
-                <StatusLabel status="warn">{missing.text}</StatusLabel>
-                {missing.variables.length > 0 && (
+                <StatusLabel status="warn">{formProblem.text}</StatusLabel>
+                {formProblem.variables.length > 0 && (
                   <Button
                     size="compact-xs"
                     variant="subtle"
-                    onClick={() => setEdits((before) => withoutVariables(before, missing.variables))}
+                    onClick={() => setEdits((previous) => withoutVariables(previous, formProblem.variables))}
                   >
-                    {missing.variables.length === 1 ? 'Leave it out' : 'Leave them out'}
+                    {formProblem.variables.length === 1 ? 'Leave it out' : 'Leave them out'}
                   </Button>
                 )}
               </p>
@@ -241,7 +241,7 @@ function usePlan(found: RepositoryInspection | null, edits: Edits) {
   const overrides = toPlanOverrides(edits)
   const context = found?.context ?? ''
   const hasOverrides = found !== null && Object.keys(overrides).length > 0
-  const planned = useQuery({
+  const planQuery = useQuery({
     queryKey: ['appPlan', context, overrides],
     queryFn: ({ signal }) => client.apps.plan({ context, ...overrides }, { signal }),
     enabled: hasOverrides,
@@ -250,14 +250,14 @@ function usePlan(found: RepositoryInspection | null, edits: Edits) {
     retry: false,
   })
   return {
-    plan: (hasOverrides ? planned.data : undefined) ?? found?.plan ?? null,
-    isPlanned: !hasOverrides || (planned.isSuccess && !planned.isPlaceholderData),
-    planError: hasOverrides && planned.error !== null ? errorData(planned.error) : null,
+    plan: (hasOverrides ? planQuery.data : undefined) ?? found?.plan ?? null,
+    isPlanned: !hasOverrides || (planQuery.isSuccess && !planQuery.isPlaceholderData),
+    planError: hasOverrides && planQuery.error !== null ? errorData(planQuery.error) : null,
   }
 }
 
 /** Fetches a preview of the deploy. Does nothing while `action` is null. */
-function useOutcome(
+function useDeployPreview(
   connectionId: string,
   action: ActionInput | null,
   secretNames: Readonly<Record<string, string>>,
@@ -274,16 +274,16 @@ function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
   const { connection } = useCluster()
   const client = useClient()
   const names = useQuery(objectNamesQuery(client, connection.id)).data?.secrets
-  const [created, setCreated] = useState<readonly NewSecret[]>([])
+  const [createdSecrets, setCreatedSecrets] = useState<readonly NewSecret[]>([])
   const wanted = useMemo(
     () =>
       planNewSecrets({
         app,
         variables: plan === null ? [] : getVariables(plan, edits),
         names: names ?? [],
-        created,
+        created: createdSecrets,
       }),
-    [app, plan, edits, names, created],
+    [app, plan, edits, names, createdSecrets],
   )
   return {
     secretNames: useMemo(
@@ -292,9 +292,9 @@ function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
     ),
     makeSecrets: async () => {
       for (const secret of wanted) {
-        if (created.includes(secret)) continue
+        if (createdSecrets.includes(secret)) continue
         await client.actions.run({ connectionId: connection.id, action: createSecret(secret) })
-        setCreated((before) => [...before, secret])
+        setCreatedSecrets((previous) => [...previous, secret])
       }
     },
   }

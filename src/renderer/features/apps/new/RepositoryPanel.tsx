@@ -15,9 +15,9 @@ import { PathInput } from '../../../ui/PathInput.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
-import { RepositoryLogin } from '../RepositoryLogin.tsx'
+import { GitCredentialsForm } from '../GitCredentialsForm.tsx'
 import classes from './NewApp.module.css'
-import { extractCredentials, type UrlCredentials } from './newApp.ts'
+import { extractCredentials, type UrlCredentials } from './newAppForm.ts'
 import type { Repository } from './useRepository.ts'
 
 export interface RepositoryPanelProps {
@@ -26,14 +26,18 @@ export interface RepositoryPanelProps {
   readonly repository: Repository
 }
 
-const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
+const monoInputProps = {
+  autoComplete: 'off',
+  spellCheck: false,
+  classNames: { input: classes.mono ?? '' },
+} as const
 
 export function RepositoryPanel({ source, onChange, repository }: RepositoryPanelProps) {
   const { refs, isReading, error, read } = repository
   const url = source.url.trim()
   const login = extractCredentials(url)
   const branches = refs?.branches ?? []
-  const known = new Set([...branches, ...(refs?.tags ?? [])])
+  const knownRefs = new Set([...branches, ...(refs?.tags ?? [])])
   return (
     <section className={classes.repository} aria-label="Repository">
       <div
@@ -44,7 +48,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
       >
         <PathInput
           kind="folder"
-          classNames={plain.classNames}
+          classNames={monoInputProps.classNames}
           label="Repository"
           placeholder="https://github.com/example/shop.git"
           value={source.url}
@@ -53,7 +57,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
           autoFocus
         />
         <Autocomplete
-          {...plain}
+          {...monoInputProps}
           label="Branch or tag"
           placeholder={refs?.head || 'default branch'}
           data={[
@@ -61,14 +65,14 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
             { group: 'Tags', items: (refs?.tags ?? []).filter((tag) => !branches.includes(tag)) },
           ].filter(({ items }) => items.length > 0)}
           // If the value is an exact match, show all options instead of filtering by it.
-          {...(known.has(source.ref) ? { filter: ({ options }) => options } : {})}
+          {...(knownRefs.has(source.ref) ? { filter: ({ options }) => options } : {})}
           limit={200}
           value={source.ref}
           onChange={(ref) => onChange({ ref })}
           disabled={refs?.branches.length === 0}
         />
         <TextInput
-          {...plain}
+          {...monoInputProps}
           label="Folder"
           placeholder="/"
           value={source.path}
@@ -80,7 +84,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
       ) : (
         <UrlCredentialsNotice login={login} onSaved={() => onChange({ url: login.url })} />
       )}
-      {error?.code === 'git.loginNeeded' && <RepositoryLogin url={source.url} onSaved={read} />}
+      {error?.code === 'git.loginNeeded' && <GitCredentialsForm url={source.url} onSaved={read} />}
     </section>
   )
 }

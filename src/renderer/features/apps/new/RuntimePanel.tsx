@@ -11,7 +11,7 @@ import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './NewApp.module.css'
-import { getVolumes, type Edits } from './newApp.ts'
+import { getVolumes, type Edits } from './newAppForm.ts'
 
 export interface RuntimePanelProps {
   readonly plan: Pick<AppPlan, 'data'>
@@ -23,18 +23,24 @@ export interface RuntimePanelProps {
   readonly onChange: (changes: Partial<Edits>) => void
 }
 
-const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
+const monoInputProps = {
+  autoComplete: 'off',
+  spellCheck: false,
+  classNames: { input: classes.mono ?? '' },
+} as const
 
 export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }: RuntimePanelProps) {
   const { networks, services, nodes } = useCluster()
   const volumes = getVolumes(plan, edits, name)
   const setVolume = (index: number, changes: Partial<(typeof volumes)[number]>) =>
-    onChange({ volumes: volumes.map((each, at) => (at === index ? { ...each, ...changes } : each)) })
+    onChange({
+      volumes: volumes.map((each, position) => (position === index ? { ...each, ...changes } : each)),
+    })
   return (
     <Panel title="Runtime">
       <div className={classes.fields}>
         <TextInput
-          {...plain}
+          {...monoInputProps}
           label="Name"
           value={name}
           onChange={(event) => onChange({ name: event.currentTarget.value })}
@@ -62,7 +68,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           />
         </div>
         <TextInput
-          {...plain}
+          {...monoInputProps}
           label="Health check"
           placeholder={edits.healthCheck === undefined ? 'automatic, or a path like /healthz' : 'none'}
           value={edits.healthCheck ?? ''}
@@ -70,7 +76,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           error={errors['healthCheck']}
         />
         <TextInput
-          {...plain}
+          {...monoInputProps}
           label="Pre-deploy command"
           placeholder="optional, such as npm run migrate"
           value={edits.before ?? ''}
@@ -90,13 +96,13 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           {volumes.map((volume, index) => (
             <div key={index} className={classes.variable} data-even>
               <TextInput
-                {...plain}
+                {...monoInputProps}
                 aria-label={`Name of volume ${index + 1}`}
                 value={volume.name}
                 onChange={(event) => setVolume(index, { name: event.currentTarget.value })}
               />
               <TextInput
-                {...plain}
+                {...monoInputProps}
                 aria-label={`Path of volume ${index + 1}`}
                 placeholder="/data"
                 value={volume.path}
@@ -104,7 +110,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
               />
               <ActionIcon
                 aria-label={`Remove volume ${volume.name || index + 1}`}
-                onClick={() => onChange({ volumes: volumes.filter((_, at) => at !== index) })}
+                onClick={() => onChange({ volumes: volumes.filter((_, position) => position !== index) })}
               >
                 <IconTrash size={15} stroke={1.6} aria-hidden />
               </ActionIcon>

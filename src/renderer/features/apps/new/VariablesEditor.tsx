@@ -10,7 +10,7 @@ import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import classes from './NewApp.module.css'
-import { fileVariable, getVariables, type Edits, type Variable, type VariableKind } from './newApp.ts'
+import { fileVariable, getVariables, type Edits, type Variable, type VariableKind } from './newAppForm.ts'
 
 export interface VariablesEditorProps {
   readonly plan: Pick<AppPlan, 'variables'>
@@ -27,15 +27,17 @@ const kindLabels: Readonly<Record<VariableKind, string>> = {
 
 export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEditorProps) {
   const { named = {}, added = [] } = edits
-  const shown = getVariables(plan, edits)
-  const isDetected = (index: number): boolean => index < shown.length - added.length
+  const variables = getVariables(plan, edits)
+  const isDetected = (index: number): boolean => index < variables.length - added.length
   const replace = (index: number, next: Variable | null) => {
-    const old = shown[index]
+    const old = variables[index]
     if (old === undefined) return
     if (isDetected(index)) return onChange({ named: { ...named, [old.name]: next } })
-    const at = index - (shown.length - added.length)
+    const addedIndex = index - (variables.length - added.length)
     onChange({
-      added: added.flatMap((each, position) => (position !== at ? [each] : next === null ? [] : [next])),
+      added: added.flatMap((each, position) =>
+        position !== addedIndex ? [each] : next === null ? [] : [next],
+      ),
     })
   }
   const omittedCount = Object.values(named).filter((each) => each === null).length
@@ -45,7 +47,7 @@ export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEdit
         Environment{' '}
         {plan.variables.length > 0 && <span className={classes.faint}>detected in the repository</span>}
       </h3>
-      {shown.map((variable, index) => (
+      {variables.map((variable, index) => (
         <div key={isDetected(index) ? variable.name : index} className={classes.variable}>
           {isDetected(index) ? (
             <code title={variable.name}>{variable.name}</code>
@@ -70,7 +72,7 @@ export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEdit
         </div>
       ))}
       {errors['env'] !== undefined && <p className={classes.wrong}>{errors['env']}</p>}
-      {shown.some(({ kind }) => kind !== 'value') && (
+      {variables.some(({ kind }) => kind !== 'value') && (
         <p className={classes.faint}>
           A secret is mounted as a file in /run/secrets, and {fileVariable('NAME')} contains its path. If the
           app only reads NAME, use a plain value. Anyone who can view the service can read plain values.
@@ -104,7 +106,7 @@ interface VariableValueProps {
 function VariableValue({ variable, onChange }: VariableValueProps) {
   const { name, kind, value } = variable
   const secrets = useQuery(objectNamesQuery(useClient(), useConnectionId())).data?.secrets ?? []
-  const common = {
+  const commonProps = {
     'aria-label': `Value of ${name || 'the new variable'}`,
     classNames: { input: classes.mono ?? '' },
     rightSectionWidth: kindWidths[kind],
@@ -114,7 +116,7 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
   if (kind === 'secret')
     return (
       <Select
-        {...common}
+        {...commonProps}
         data={[...secrets]}
         value={value === '' ? null : value}
         onChange={(next) => onChange({ ...variable, value: next ?? '' })}
@@ -125,7 +127,7 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
     )
   return (
     <TextInput
-      {...common}
+      {...commonProps}
       type={kind === 'newSecret' ? 'password' : 'text'}
       placeholder={kind === 'newSecret' ? 'secret value' : ''}
       value={value}

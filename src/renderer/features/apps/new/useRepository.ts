@@ -6,7 +6,7 @@ import type { Client } from '../../../../shared/contract/index.ts'
 import type { AppSource, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
-import { isCompleteUrl } from './newApp.ts'
+import { isCompleteUrl } from './newAppForm.ts'
 
 const DEBOUNCE_MS = 600
 
@@ -30,22 +30,25 @@ export interface Repository {
 export function useRepository(source: AppSource): Repository {
   const client = useClient()
   const [found, setFound] = useState<RepositoryInspection | null>(null)
-  const running = useRef<AbortController | null>(null)
+  const abortControllerRef = useRef<AbortController | null>(null)
   const inspection = useMutation({
-    mutationFn: async (wanted: AppSource) => {
+    mutationFn: async (requestedSource: AppSource) => {
       const controller = new AbortController()
-      running.current = controller
-      return { ...(await client.apps.look(wanted, { signal: controller.signal })), source: wanted }
+      abortControllerRef.current = controller
+      return {
+        ...(await client.apps.look(requestedSource, { signal: controller.signal })),
+        source: requestedSource,
+      }
     },
     onSuccess: setFound,
   })
   const stop = () => {
-    running.current?.abort()
+    abortControllerRef.current?.abort()
     inspection.reset()
   }
-  const read = (wanted: AppSource) => {
+  const read = (requestedSource: AppSource) => {
     stop()
-    inspection.mutate(wanted)
+    inspection.mutate(requestedSource)
   }
   const readNow = useEffectEvent(read)
   const stopNow = useEffectEvent(stop)

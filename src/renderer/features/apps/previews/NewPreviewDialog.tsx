@@ -12,7 +12,7 @@ import { ActionForm } from '../../actions/ActionForm.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
 import classes from '../Apps.module.css'
 import { formatSource } from '../appDisplay.ts'
-import { RepositoryLogin } from '../RepositoryLogin.tsx'
+import { GitCredentialsForm } from '../GitCredentialsForm.tsx'
 
 interface NewPreviewProps {
   readonly connectionId: string
@@ -32,7 +32,7 @@ function NewPreviewDialog({
   control,
 }: NewPreviewProps & { readonly control: DialogControl }) {
   const client = useClient()
-  const offers = useQuery({
+  const suggestions = useQuery({
     queryKey: ['previewOffers', connectionId, app.name],
     queryFn: ({ signal }) => client.previews.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
@@ -40,9 +40,9 @@ function NewPreviewDialog({
     // Do not refetch, so that a fork's commit cannot change after the user has selected it.
     staleTime: Infinity,
   })
-  const [chosen, setChosen] = useState<string | null>(null)
+  const [selectedValue, setSelectedValue] = useState<string | null>(null)
   const groups = useMemo(() => {
-    const { branches = [], pullRequests = [] } = offers.data ?? {}
+    const { branches = [], pullRequests = [] } = suggestions.data ?? {}
     const action = { kind: 'app.preview', app: app.name } as const
     return [
       {
@@ -59,18 +59,18 @@ function NewPreviewDialog({
         items: branches.map((branch) => ({ value: branch, label: branch, input: { ...action, branch } })),
       },
     ]
-  }, [offers.data, app.name])
+  }, [suggestions.data, app.name])
   const actions = useMemo<readonly [ActionInput]>(
     () => [
       groups
         .flatMap<{ value: string; input: ActionInput }>(({ items }) => items)
-        .find(({ value }) => value === chosen)?.input ?? placeholderAction,
+        .find(({ value }) => value === selectedValue)?.input ?? placeholderAction,
     ],
-    [groups, chosen],
+    [groups, selectedValue],
   )
-  const loadError = offers.error === null || offers.isFetching ? null : errorData(offers.error)
-  const isEmpty = offers.data !== undefined && groups.every(({ items }) => items.length === 0)
-  const retry = () => void offers.refetch()
+  const loadError = suggestions.error === null || suggestions.isFetching ? null : errorData(suggestions.error)
+  const isEmpty = suggestions.data !== undefined && groups.every(({ items }) => items.length === 0)
+  const retry = () => void suggestions.refetch()
   return (
     <ActionForm
       connectionId={connectionId}
@@ -84,7 +84,7 @@ function NewPreviewDialog({
         label="Branch or pull request"
         description={formatSource({ ...app.source, ref: '' })}
         placeholder={
-          offers.isFetching
+          suggestions.isFetching
             ? 'Reading the repository'
             : isEmpty
               ? 'Push another branch first'
@@ -94,17 +94,19 @@ function NewPreviewDialog({
           group,
           items: items.map(({ value, label }) => ({ value, label })),
         }))}
-        value={chosen}
-        onChange={setChosen}
+        value={selectedValue}
+        onChange={setSelectedValue}
         selectFirstOptionOnChange
-        nothingFoundMessage={offers.data === undefined ? undefined : 'No such branch or open pull request'}
+        nothingFoundMessage={
+          suggestions.data === undefined ? undefined : 'No such branch or open pull request'
+        }
         limit={200}
         searchable
         data-autofocus
       />
-      {offers.data?.problem && <p className={classes.faint}>{offers.data.problem}</p>}
+      {suggestions.data?.problem && <p className={classes.faint}>{suggestions.data.problem}</p>}
       {loadError !== null && <ErrorNotice error={loadError} onRetry={retry} />}
-      {loadError?.code === 'git.loginNeeded' && <RepositoryLogin url={app.source.url} onSaved={retry} />}
+      {loadError?.code === 'git.loginNeeded' && <GitCredentialsForm url={app.source.url} onSaved={retry} />}
     </ActionForm>
   )
 }

@@ -33,7 +33,7 @@ export function PreviewDetailsPanel({ name, mark }: { readonly name: string; rea
     refetchInterval: 5_000,
   })
   const { of, branch, pullRequest, isFork } = mark
-  const request = pullRequest && `#${pullRequest.number} ${pullRequest.title}`
+  const pullRequestLabel = pullRequest && `#${pullRequest.number} ${pullRequest.title}`
   return (
     <Panel
       title="Preview"
@@ -66,10 +66,10 @@ export function PreviewDetailsPanel({ name, mark }: { readonly name: string; rea
                   label: 'Pull request',
                   value: /^https?:/i.test(pullRequest.url) ? (
                     <a href={pullRequest.url} target="_blank" rel="noreferrer">
-                      {request}
+                      {pullRequestLabel}
                     </a>
                   ) : (
-                    request
+                    pullRequestLabel
                   ),
                 },
               ]),
@@ -77,7 +77,7 @@ export function PreviewDetailsPanel({ name, mark }: { readonly name: string; rea
             label: 'Removed',
             value: `when ${pullRequest === null ? 'the branch is deleted' : 'the pull request closes'}, with its images and volumes`,
           },
-          ...(shares.data === undefined ? [] : factsOf(of, shares.data)),
+          ...(shares.data === undefined ? [] : getSharingFacts(of, shares.data)),
         ]}
       />
       {shares.isPending && <LoadingRows label="Comparing with the parent app" rows={3} />}
@@ -88,7 +88,7 @@ export function PreviewDetailsPanel({ name, mark }: { readonly name: string; rea
   )
 }
 
-function factsOf(app: string, shares: PreviewShares): Fact[] {
+function getSharingFacts(app: string, shares: PreviewShares): Fact[] {
   const fact = (label: string, names: readonly string[]): Fact[] =>
     names.length === 0 ? [] : [{ label, value: <span className={classes.mono}>{names.join(', ')}</span> }]
   const { dataVariables, volumes, lacks } = shares

@@ -39,8 +39,8 @@ function toFormValues({ labels }: Service) {
   const settings = readPreviewSettings(labels)
   const { env, most, withheld: _withheld, sharedData: _sharedData, ...rest } = settings
   const pairs: readonly KeyValue[] = Object.entries(env).map(([key, value]) => ({ key, value }))
-  const typed: { readonly most: number | string } = { most }
-  return { ...rest, ...typed, pairs, shared: sharedVariables(settings) }
+  const limitField: { readonly most: number | string } = { most }
+  return { ...rest, ...limitField, pairs, shared: sharedVariables(settings) }
 }
 
 function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control: DialogControl }) {

@@ -94,7 +94,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
         ]
       : [],
   )
-  const missing = (report?.missing ?? [])
+  const missingPreviews = (report?.missing ?? [])
     .filter(({ name }) => ![...previewServices, ...firstDeploys].some((each) => each.name === name))
     .map(({ name, branch, pullRequest, state, why }) => ({
       name,
@@ -103,7 +103,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
       isLinked: wasBuilt(name),
       ...missingStateLabels[state],
     }))
-  const others = [...firstDeploys, ...missing]
+  const pendingPreviews = [...firstDeploys, ...missingPreviews]
   const settings = readPreviewSettings(service.labels)
   return (
     <Panel
@@ -130,7 +130,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
         </div>
       }
     >
-      {previews.length + others.length > 0 && (
+      {previews.length + pendingPreviews.length > 0 && (
         <ul className={classes.list} aria-label="Previews">
           {previews.map((preview) => {
             const previewService = previewServices.find(({ id }) => id === preview.serviceId)
@@ -146,7 +146,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
               )
             )
           })}
-          {others.slice(0, MAX_PENDING_ROWS).map(({ name, origin, status, word, why, isLinked }) => (
+          {pendingPreviews.slice(0, MAX_PENDING_ROWS).map(({ name, origin, status, word, why, isLinked }) => (
             <li key={name} className={shared.version}>
               <StatusLabel status={status}>{word}</StatusLabel>
               <span title={origin}>
@@ -165,8 +165,8 @@ function Previews({ app, service }: PreviewsPanelProps) {
         </p>
       ))}
       <p className={classes.note}>
-        {others.length > MAX_PENDING_ROWS &&
-          `${others.length - MAX_PENDING_ROWS} more branches have no preview. `}
+        {pendingPreviews.length > MAX_PENDING_ROWS &&
+          `${pendingPreviews.length - MAX_PENDING_ROWS} more branches have no preview. `}
         {describeSettings(settings)}
       </p>
     </Panel>

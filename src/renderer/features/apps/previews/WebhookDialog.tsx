@@ -39,7 +39,7 @@ export function useWebhook(target: WebhookTarget) {
 }
 
 /** Returns the reason that the webhook cannot be set up, or null if it can. */
-export function useWebhookBlock(): string | null {
+export function useWebhookDisabledReason(): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
   const role = useRoleBlock()
   const hasFullAccess = useClusterSelect(({ connection }) => connection.stacks === undefined)
@@ -231,13 +231,13 @@ function AddressField({
 }) {
   const client = useClient()
   const cache = useQueryClient()
-  const [typed, setTyped] = useState(webhook.address)
+  const [addressInput, setAddressInput] = useState(webhook.address)
   const save = useMutation({
     mutationFn: (address: string) => client.webhooks.setAddress({ connectionId, address }),
     onSuccess: () => cache.invalidateQueries({ queryKey: keyOf(connectionId) }),
   })
   const saveIfChanged = (): void => {
-    if (publicAddress.safeParse(typed).data !== webhook.address) save.mutate(typed)
+    if (publicAddress.safeParse(addressInput).data !== webhook.address) save.mutate(addressInput)
   }
   const isLocal = /^https?:\/\/(?:localhost|127\.[\d.]+|\[::1\])[:/]/.test(urlOf(webhook))
   return (
@@ -249,10 +249,10 @@ function AddressField({
           : 'A reverse proxy only needs to forward /hooks/.'
       }
       placeholder={window.location.origin}
-      value={typed}
+      value={addressInput}
       error={save.error === null ? undefined : errorData(save.error).message}
       onChange={(event) => {
-        setTyped(event.currentTarget.value)
+        setAddressInput(event.currentTarget.value)
         save.reset()
       }}
       onBlur={saveIfChanged}

@@ -14,13 +14,13 @@ import {
   openWebhook,
   urlOf,
   useWebhook,
-  useWebhookBlock,
+  useWebhookDisabledReason,
 } from './WebhookDialog.tsx'
 
 export function WebhookPanel({ app }: { readonly app: App }) {
   const target = { connectionId: useConnectionId(), repository: app.source.url }
   const { data: webhook, error, refetch } = useWebhook(target)
-  const blocked = useWebhookBlock()
+  const blocked = useWebhookDisabledReason()
   return (
     <Panel
       title="Webhook"

@@ -32,7 +32,7 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
             {manager.state === 'connected' ? (
               <span />
             ) : (
-              <ConnectTo connection={connection} manager={manager} />
+              <ConnectToManagerButton connection={connection} manager={manager} />
             )}
           </li>
         )
@@ -42,7 +42,7 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /** Opens the manager's saved connection. If there is none, edits the current connection to avoid listing the swarm twice. */
-export function ConnectTo({
+export function ConnectToManagerButton({
   connection,
   manager,
 }: {

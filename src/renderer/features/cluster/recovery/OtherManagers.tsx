@@ -6,7 +6,7 @@ import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { knownManagersQuery } from '../../../api/queries.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { ConnectTo } from './ManagerList.tsx'
+import { ConnectToManagerButton } from './ManagerList.tsx'
 import { findSavedConnection } from './managerConnection.ts'
 import classes from './Recovery.module.css'
 
@@ -62,7 +62,7 @@ function List({ connection, managers }: OtherManagersProps & { readonly managers
             <b>{manager.name}</b>
             <code>{manager.address}</code>
           </span>
-          <ConnectTo connection={connection} manager={manager} />
+          <ConnectToManagerButton connection={connection} manager={manager} />
         </li>
       ))}
     </ul>

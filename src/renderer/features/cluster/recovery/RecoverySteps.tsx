@@ -16,7 +16,7 @@ import { useStartSetup } from '../../setup/useStartSetup.ts'
 import { RecoveryActionForm } from '../RecoveryActionForm.tsx'
 import { RestoreDialog } from '../RestoreDialog.tsx'
 import { useSwarmOperations } from '../useSwarmDetails.ts'
-import { ConnectTo } from './ManagerList.tsx'
+import { ConnectToManagerButton } from './ManagerList.tsx'
 import classes from './Recovery.module.css'
 import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
 
@@ -64,7 +64,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
   const navigate = useNavigate()
   const force = () =>
     openDialog('Force a new cluster', (control) => (
-      <ForceNew
+      <ForceNewClusterForm
         connectionId={connection.id}
         control={control}
         // The recovery page then explains what to do with the other nodes.
@@ -75,14 +75,14 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
     case 'start':
       return manager === undefined || manager.state === 'connected' ? null : (
         <div className={classes.stepButtons}>
-          <StartEngine connection={connection} manager={manager} />
-          <ConnectTo connection={connection} manager={manager} />
+          <StartDockerButton connection={connection} manager={manager} />
+          <ConnectToManagerButton connection={connection} manager={manager} />
         </div>
       )
     case 'reach':
     case 'unlock':
       return manager === undefined || manager.state === 'connected' ? null : (
-        <ConnectTo connection={connection} manager={manager} />
+        <ConnectToManagerButton connection={connection} manager={manager} />
       )
     case 'restore':
       return (
@@ -124,7 +124,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
   }
 }
 
-interface ForceNewProps {
+interface ForceNewClusterFormProps {
   readonly connectionId: string
   readonly control: DialogControl
   readonly onAccepted: () => void
@@ -132,7 +132,7 @@ interface ForceNewProps {
 
 const forceNew = { kind: 'swarm.forceNew' }
 
-function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
+function ForceNewClusterForm({ connectionId, control, onAccepted }: ForceNewClusterFormProps) {
   return (
     <RecoveryActionForm
       connectionId={connectionId}
@@ -151,23 +151,23 @@ function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
 
 // Starts or restarts Docker on a manager, and shows the result of the last attempt.
 
-interface StartEngineProps {
+interface StartDockerButtonProps {
   readonly connection: Connection
   readonly manager: ManagerDiagnosis
 }
 
 /** Renders nothing if there is no connection to the node. */
-function StartEngine({ connection, manager }: StartEngineProps) {
+function StartDockerButton({ connection, manager }: StartDockerButtonProps) {
   const blocked = useBlockedWithoutSwarm()
   const act = useActionDialog(connection.id)
   const { nodeId, name, address } = manager
-  const last = useSwarmOperations(connection.id).find(
+  const lastAttempt = useSwarmOperations(connection.id).find(
     ({ action }) => action.kind === 'swarm.startEngine' && action.node === nodeId,
   )
   if (connection.demo || nodeId === '') return null
   const restart = manager.state === 'partDown'
-  const isStarting = last?.state === 'running'
-  const outcome = last === undefined ? null : outcomeOf(last)
+  const isStarting = lastAttempt?.state === 'running'
+  const outcome = lastAttempt === undefined ? null : outcomeOf(lastAttempt)
   return (
     <>
       <DisabledReason reason={blocked ?? (isStarting ? 'Docker is starting' : null)}>

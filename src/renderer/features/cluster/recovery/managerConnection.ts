@@ -1,7 +1,7 @@
 // Derives connection settings for another manager from the current connection.
 import type { Connection, DiscoveredEndpoint } from '../../../../shared/model/connection.ts'
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
-import { hostOf } from './advertise.ts'
+import { hostOf } from './advertiseAddress.ts'
 
 /** Prefills the connection form with the same login and the manager's address. */
 export function suggestManagerConnection(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
-import { suggestAdvertiseAddress, hostOf } from './advertise.ts'
+import { suggestAdvertiseAddress, hostOf } from './advertiseAddress.ts'
 import { emptyInit, readInit } from './InitDialog.tsx'
 import { emptyJoin, parseJoinCommand, readJoin } from './NoSwarmPage.tsx'
 import { suggestManagerConnection, findSavedConnection } from './managerConnection.ts'

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { keys } from '../../../api/queries.ts'
-import { suggestAdvertiseAddress } from './advertise.ts'
+import { suggestAdvertiseAddress } from './advertiseAddress.ts'
 
 export interface Addresses {
   /** The host's IP addresses, best candidate first. Empty if unknown. */

@@ -41,7 +41,7 @@ export function ConnectNodesButton({
 }
 
 /** A button shown if any ready node has no metrics, usually because its host key or credentials are missing. */
-export function ConnectMissingNodes({
+export function ConnectMissingNodesButton({
   connectionId,
   size,
 }: Pick<ConnectNodesButtonProps, 'connectionId' | 'size'>) {

@@ -32,7 +32,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
   const app = useQuery(appInfoQuery(useClient()))
   const { rows, comparison, shared, setShared, errors, busy, ready, submit } = nodes
   const unconnected = (rows ?? []).filter(({ link }) => !isReady(link))
-  const sharing = unconnected.filter(({ login }) => login === 'shared')
+  const sharedLoginRows = unconnected.filter(({ login }) => login === 'shared')
   const needsCredentials = unconnected.some(({ login }) => login !== 'connection')
   const isDone = rows !== null && unconnected.length === 0
   return (
@@ -56,9 +56,9 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
             ))}
           </ul>
         )}
-        {sharing.length > 0 && (
+        {sharedLoginRows.length > 0 && (
           <fieldset className={classes.part}>
-            <legend>Login for {formatList(sharing.map(({ link }) => link.hostname))}</legend>
+            <legend>Login for {formatList(sharedLoginRows.map(({ link }) => link.hostname))}</legend>
             <HopFields
               hop={shared}
               onChange={setShared}

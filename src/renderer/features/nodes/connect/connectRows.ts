@@ -97,14 +97,14 @@ export function defaultLogin(connection: Connection | null): HopForm {
 
 /** Uses the node's saved SSH settings, or else the defaults with the node's address. */
 export function nodeLogin({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
-  const before = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
-  return before?.kind === 'ssh' ? before.target : { ...defaults, host: address }
+  const savedForm = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
+  return savedForm?.kind === 'ssh' ? savedForm.target : { ...defaults, host: address }
 }
 
 export function readLogin(hop: HopForm): { readonly login: SshHop } | { readonly errors: FieldErrors } {
-  const read = readForm({ ...emptyForm(), name: 'node', target: hop })
-  if ('errors' in read) return read
-  const { endpoint } = read.draft
+  const parsed = readForm({ ...emptyForm(), name: 'node', target: hop })
+  if ('errors' in parsed) return parsed
+  const { endpoint } = parsed.draft
   if (endpoint.kind !== 'ssh') return { errors: {} }
   const { host, port, user, auth } = endpoint
   return { login: { host, port, user, auth } }

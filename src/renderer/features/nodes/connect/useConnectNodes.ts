@@ -51,17 +51,18 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   const connection = useClusterSelect((state) => state.connection)
   const nodes = useClusterSelect((state) => state.nodes)
   const { links } = useNodeLinks(connectionId)
-  const [chosen, setChosen] = useState<ReadonlyMap<string, LoginChoice>>(new Map())
+  const [loginChoices, setLoginChoices] = useState<ReadonlyMap<string, LoginChoice>>(new Map())
   const [shared, setShared] = useState<HopForm>(() => defaultLogin(connection))
   const [nodeLogins, setNodeLogins] = useState<ReadonlyMap<string, HopForm>>(new Map())
   const [loginErrors, setLoginErrors] = useState<ReadonlyMap<string, AppErrorData>>(new Map())
   const [errors, setErrors] = useState<Readonly<Record<string, FieldErrors>>>({})
   const [busy, setBusy] = useState(false)
   // A node stays in the list after it connects, so that the user sees the result in the same row.
-  const [listed, setListed] = useState<ReadonlySet<string>>(new Set())
+  const [listedNodeIds, setListedNodeIds] = useState<ReadonlySet<string>>(new Set())
   const all = links === null ? [] : [...links.values()]
-  const unlisted = all.filter((link) => !isReady(link) && !listed.has(link.nodeId))
-  if (unlisted.length > 0) setListed(new Set([...listed, ...unlisted.map(({ nodeId }) => nodeId)]))
+  const unlisted = all.filter((link) => !isReady(link) && !listedNodeIds.has(link.nodeId))
+  if (unlisted.length > 0)
+    setListedNodeIds(new Set([...listedNodeIds, ...unlisted.map(({ nodeId }) => nodeId)]))
 
   // Run one connection test for each node that is untested or needs input. Never retry a rejected login.
   const testedIds = useRef(new Set<string>())
@@ -75,18 +76,18 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   }, [links, client, connectionId])
 
   const rows = all
-    .filter(({ nodeId }) => listed.has(nodeId))
+    .filter(({ nodeId }) => listedNodeIds.has(nodeId))
     .map((link) => {
       const node = nodes.find(({ id }) => id === link.nodeId)
-      return toConnectRow(link, node, loginErrors.get(link.nodeId), chosen.get(link.nodeId))
+      return toConnectRow(link, node, loginErrors.get(link.nodeId), loginChoices.get(link.nodeId))
     })
   const comparison = useKeyComparison(
     rows.flatMap(({ key, link }) => (key === null ? [] : [{ key, label: link.hostname }])),
   )
-  const trusted = new Set(comparison.trusted.map(({ key }) => key.fingerprint))
+  const trustedFingerprints = new Set(comparison.trusted.map(({ key }) => key.fingerprint))
   const ready = rows.filter(
     ({ link, key }) =>
-      !isReady(link) && !isInProgress(link) && (key === null || trusted.has(key.fingerprint)),
+      !isReady(link) && !isInProgress(link) && (key === null || trustedFingerprints.has(key.fingerprint)),
   )
   const getNodeLogin = (row: ConnectRow): HopForm =>
     nodeLogins.get(row.link.nodeId) ?? nodeLogin(row, defaultLogin(connection))
@@ -139,9 +140,9 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   }
   return {
     rows: links === null ? null : rows,
-    connected: all.filter(({ nodeId }) => !listed.has(nodeId)).map(({ hostname }) => hostname),
+    connected: all.filter(({ nodeId }) => !listedNodeIds.has(nodeId)).map(({ hostname }) => hostname),
     comparison,
-    choose: (nodeId, login) => setChosen(new Map(chosen).set(nodeId, login)),
+    choose: (nodeId, login) => setLoginChoices(new Map(loginChoices).set(nodeId, login)),
     shared,
     setShared,
     getNodeLogin,

@@ -43,17 +43,17 @@ export function ConnectivityGrid({
   onSelect,
 }: ConnectivityGridProps) {
   const isSmall = ids.length > MAX_FULL_SIZE_NODES
-  const [tabbed, setTabbed] = useState<string | null>(null)
+  const [focusedPair, setFocusedPair] = useState<string | null>(null)
   const first = ids[1] === undefined ? null : `${ids[0]}>${ids[1]}`
-  const tabStop = tabbed ?? selected ?? first
-  const bad = [...cells.values()].filter((each) => each.state === 'blocked')
-  const longest = Math.max(...ids.map((id) => (names.get(id) ?? id).length), 8)
-  const badFrom = new Set(bad.map((each) => each.from))
-  const badTo = new Set(bad.map((each) => each.to))
+  const tabStop = focusedPair ?? selected ?? first
+  const blockedCells = [...cells.values()].filter((each) => each.state === 'blocked')
+  const maxNameLength = Math.max(...ids.map((id) => (names.get(id) ?? id).length), 8)
+  const blockedSources = new Set(blockedCells.map((each) => each.from))
+  const blockedTargets = new Set(blockedCells.map((each) => each.to))
   const choose = (event: MouseEvent | KeyboardEvent) => {
     const pair = pairOf(event.target)
     if (pair === null) return
-    setTabbed(pair)
+    setFocusedPair(pair)
     onSelect(pair)
   }
   const onKeyDown = (event: KeyboardEvent) => {
@@ -69,7 +69,7 @@ export function ConnectivityGrid({
     event.preventDefault()
     const next = findNeighbor(ids, pair, step)
     if (next === null) return
-    setTabbed(next)
+    setFocusedPair(next)
     event.currentTarget.querySelector<HTMLElement>(`[data-pair="${CSS.escape(next)}"]`)?.focus()
   }
   return (
@@ -87,12 +87,12 @@ export function ConnectivityGrid({
             <th
               scope="col"
               className={classes.corner}
-              style={{ width: `calc(${Math.min(longest, 18)}ch + 24px)` }}
+              style={{ width: `calc(${Math.min(maxNameLength, 18)}ch + 24px)` }}
             >
               <span>from</span> <span>to</span>
             </th>
             {ids.map((id) => (
-              <th key={id} scope="col" data-bad={badTo.has(id) || undefined} title={names.get(id)}>
+              <th key={id} scope="col" data-bad={blockedTargets.has(id) || undefined} title={names.get(id)}>
                 <span>{names.get(id) ?? id}</span>
                 {!isSmall && notes?.get(id) !== undefined && (
                   <span className={classes.note}> {notes.get(id)}</span>
@@ -107,7 +107,7 @@ export function ConnectivityGrid({
               key={from}
               from={from}
               name={names.get(from) ?? from}
-              isBad={badFrom.has(from)}
+              isBad={blockedSources.has(from)}
               ids={ids}
               cells={ids.map((to) => cells.get(`${from}>${to}`) ?? null)}
               selected={pairInRow(selected, from)}

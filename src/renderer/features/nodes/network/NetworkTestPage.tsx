@@ -9,7 +9,7 @@ import {
 } from '../../../../shared/model/networkTest.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
-import { useLatest } from '../../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../../api/useLatestStreamItem.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -22,7 +22,7 @@ import typography from '../../../ui/typography.module.css'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
-import { EarlierTests } from './EarlierTests.tsx'
+import { NetworkTestHistory } from './NetworkTestHistory.tsx'
 import { cellsOf, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
 import { OverlayTest } from './OverlayTest.tsx'
@@ -33,7 +33,7 @@ import classes from './NetworkTest.module.css'
 export function NetworkTestPage() {
   const client = useClient()
   const connectionId = useConnectionId()
-  const { value: state, error } = useLatest(
+  const { value: state, error } = useLatestStreamItem(
     useCallback(
       (signal: AbortSignal) => client.nodes.watchNetwork({ connectionId }, { signal }),
       [client, connectionId],
@@ -122,10 +122,10 @@ interface ResultProps {
 function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
   const ids = useMemo(() => shownNodes(test), [test])
-  const worst = test.broken[0] === undefined ? null : pairOf(test.broken[0])
+  const firstBrokenPair = test.broken[0] === undefined ? null : pairOf(test.broken[0])
   // Null means that the user cleared the selection.
   const [chosen, setChosen] = useState<string | null>()
-  const selected = chosen === undefined ? worst : chosen
+  const selected = chosen === undefined ? firstBrokenPair : chosen
   const cell = selected === null ? undefined : cells.get(selected)
   const names = useMemo(() => new Map(test.nodes.map(({ id, name }) => [id, name])), [test])
   const notes = useMemo(
@@ -181,19 +181,19 @@ function Result({ state, test }: ResultProps) {
             )}
             {testedPorts.length === 1 && <span>“Test again” tries all ports.</span>}
           </p>
-          <Untested test={test} />
+          <UntestedNodes test={test} />
         </Panel>
         {cell !== undefined && <NodePairDetails key={selected} cell={cell} test={test} names={names} />}
       </div>
       <div className={classes.columns} data-aside={test.broken.length > 0 || undefined}>
         {test.broken.length > 0 && <AffectedServices broken={test.broken} names={names} />}
-        <EarlierTests runs={state.earlier} />
+        <NetworkTestHistory runs={state.earlier} />
       </div>
     </>
   )
 }
 
-function Untested({ test }: { readonly test: NetworkTest }) {
+function UntestedNodes({ test }: { readonly test: NetworkTest }) {
   const skipped = test.nodes.filter(({ untested }) => untested !== '')
   if (skipped.length === 0) return null
   return (

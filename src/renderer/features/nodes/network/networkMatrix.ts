@@ -52,7 +52,7 @@ export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
 
 export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
   const { nodes, latencies, broken } = test
-  const brokenBy = Map.groupBy(broken, pairOf)
+  const brokenByPair = Map.groupBy(broken, pairOf)
   const ids = new Set(shownNodes(test))
   const shown = [...nodes.entries()].filter(([, { id }]) => ids.has(id))
   return new Map(
@@ -61,7 +61,7 @@ export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
         if (row === column) return []
         const pair = { from: from.id, to: to.id }
         const tested = portsBetween(test, row, column)
-        const blocked = brokenBy.get(pairOf(pair)) ?? []
+        const blocked = brokenByPair.get(pairOf(pair)) ?? []
         const isUntested = from.untested !== '' || to.untested !== ''
         const state = stateOf(tested, blocked.length > 0, isUntested)
         const latency = latencies[row * nodes.length + column] ?? null

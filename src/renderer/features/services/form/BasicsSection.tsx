@@ -5,7 +5,7 @@ import { FieldRow } from './FieldRow.tsx'
 import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { NewerVersion } from './NewerVersion.tsx'
+import { NewerVersionButton } from './NewerVersionButton.tsx'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
 
@@ -71,7 +71,7 @@ export function ImageSection({ form, image }: ImageSectionProps) {
     >
       <ImageRows form={form}>
         {form.values.image === image && (
-          <NewerVersion image={image} onUse={(newer) => form.setFieldValue('image', newer)} />
+          <NewerVersionButton image={image} onUse={(newer) => form.setFieldValue('image', newer)} />
         )}
       </ImageRows>
       {form.values.mode === 'replicated' && (

@@ -29,14 +29,14 @@ import { NetworksSection, PlacementSection, ResourcesSection } from './Placement
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
 import { getExtraSettings } from './serviceEdits.ts'
-import { useSpecNames } from './useSpecNames.ts'
+import { useSpecReferences } from './useSpecReferences.ts'
 import classes from './ServiceForm.module.css'
 
 export function CreateServicePage() {
   const { connection, networks, nodes, services, live } = useCluster()
   const client = useClient()
   const navigate = useNavigate()
-  const names = useSpecNames()
+  const names = useSpecReferences()
   const form = useForm<FormValues>({
     initialValues: emptyForm,
     validate: (values) => {
@@ -84,23 +84,24 @@ export function CreateServicePage() {
       if (field === 'draft.name') form.setFieldError('name', message)
     },
   })
-  const reason = connection.readOnly
+  const disabledReason = connection.readOnly
     ? connection.role === 'viewer'
       ? `${formatRequiredRole('operator')}.`
       : 'This connection is read-only.'
     : live
       ? null
       : 'The connection to this cluster is down.'
-  const taken = services.some((each) => each.name === form.values.name.trim())
+  const isNameTaken = services.some((each) => each.name === form.values.name.trim())
   const submit = form.onSubmit(
     () => {
-      if (taken) form.setFieldError('name', `A service named ${form.values.name.trim()} already exists.`)
-      else if (draft !== null && reason === null) create.mutate(draft)
+      if (isNameTaken)
+        form.setFieldError('name', `A service named ${form.values.name.trim()} already exists.`)
+      else if (draft !== null && disabledReason === null) create.mutate(draft)
     },
     (errors) => focusFirstError(form, errors),
   )
   const invalidPaths = Object.keys(form.errors).join(' ')
-  const frame = useMemo(
+  const pageState = useMemo(
     () => ({ ...newServicePageState, invalidPaths: invalidPaths.split(' ') }),
     [invalidPaths],
   )
@@ -111,7 +112,7 @@ export function CreateServicePage() {
       <div className={classes.columns}>
         <div className={classes.panel}>
           <div className={classes.scroll}>
-            <FormPageContext value={frame}>
+            <FormPageContext value={pageState}>
               <BasicsSection form={form} />
               <EnvironmentSection form={form} />
               <PortsSection form={form} />
@@ -156,7 +157,7 @@ export function CreateServicePage() {
           <Button variant="default" size="md" onClick={() => void navigate(address.services(connection.id))}>
             Cancel
           </Button>
-          <DisabledReason reason={reason}>
+          <DisabledReason reason={disabledReason}>
             <Button type="submit" size="md" loading={create.isPending}>
               {form.values.name.trim() === '' ? 'Create service' : `Create ${form.values.name.trim()}`}
             </Button>

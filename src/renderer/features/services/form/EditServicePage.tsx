@@ -32,7 +32,7 @@ import { serviceStatus } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
-import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
+import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
@@ -50,9 +50,9 @@ import { HealthSection, RestartSection, RollbackSection, UpdateSection } from '.
 import { PortsSection } from './PortsSection.tsx'
 import { SpecPreview } from './SpecPreview.tsx'
 import { StackFileChoice } from '../../actions/StackFileChoice.tsx'
-import { usePeaks } from './usePeaks.ts'
+import { usePeakUsage } from './usePeakUsage.ts'
 import { useServiceEdit } from './useServiceEdit.ts'
-import { useSpecNames } from './useSpecNames.ts'
+import { useSpecReferences } from './useSpecReferences.ts'
 import { ServiceNotFound } from '../ServiceNotFound.tsx'
 import classes from './ServiceForm.module.css'
 
@@ -85,7 +85,7 @@ export function EditServicePage() {
 function SpecLoader({ service }: { readonly service: Service }) {
   const connectionId = useConnectionId()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
-  const names = useSpecNames()
+  const names = useSpecReferences()
   const spec = getPath(query.data, 'Spec')
   const live = useMemo(() => recordOf(spec), [spec])
   if (query.error !== null) {
@@ -111,13 +111,13 @@ function Editor({ service, live, names }: EditorProps) {
   const { connection, networks, nodes } = useCluster()
   const navigate = useNavigate()
   const edit = useServiceEdit(live, names)
-  const peaks = usePeaks(service.id)
+  const peaks = usePeakUsage(service.id)
   const { form, changes, errors, marks, conflicts } = edit
   const { withRegistryAuth } = form.values
   const [query, setQuery] = useState('')
   const [view, setView] = useState('form')
-  const page = address.service(connection.id, service.name)
-  const [changesFile, setChangesFile] = useState(true)
+  const serviceUrl = address.service(connection.id, service.name)
+  const [updatesStackFile, setUpdatesStackFile] = useState(true)
 
   const action = useMemo<ActionInput>(
     () =>
@@ -128,9 +128,9 @@ function Editor({ service, live, names }: EditorProps) {
             service: service.name,
             changes: [...changes],
             withRegistryAuth,
-            stackFile: changesFile,
+            stackFile: updatesStackFile,
           },
-    [changes, service.name, withRegistryAuth, changesFile],
+    [changes, service.name, withRegistryAuth, updatesStackFile],
   )
   const [debouncedAction] = useDebouncedValue(action, 300)
   const hasErrors = Object.keys(errors).length > 0
@@ -144,13 +144,13 @@ function Editor({ service, live, names }: EditorProps) {
   const isLeaving = useRef(false)
   const run = useRunActions(connection.id, () => {
     isLeaving.current = true
-    void navigate(page)
+    void navigate(serviceUrl)
   })
   const currentPreview = changes.length === 0 ? null : preview
   const consent = useDataConsent(currentPreview?.dataRisks, changes.length === 0 ? null : run.error)
-  const failure = unlessDataRisk(run.error) ?? error
+  const failure = omitDataRiskError(run.error) ?? error
   const blocked = useBlocked()
-  const reason =
+  const disabledReason =
     blocked ??
     (conflicts > 0
       ? 'Resolve the conflicting changes first'
@@ -161,9 +161,9 @@ function Editor({ service, live, names }: EditorProps) {
           : null)
   const submit = form.onSubmit(
     () => {
-      if (reason !== null || run.busy || action.kind !== 'service.edit') return
+      if (disabledReason !== null || run.busy || action.kind !== 'service.edit') return
       run.run([
-        consent.apply({ ...action, stackFile: changesFile && currentPreview?.stackFile !== undefined }),
+        consent.apply({ ...action, stackFile: updatesStackFile && currentPreview?.stackFile !== undefined }),
       ])
     },
     (errors) => focusFirstError(form, errors),
@@ -171,7 +171,7 @@ function Editor({ service, live, names }: EditorProps) {
   useHotkeys([['mod+Enter', () => submit()]], [])
 
   const invalidPaths = Object.keys(form.errors).join(' ')
-  const frame = useMemo<FormPageState>(
+  const pageState = useMemo<FormPageState>(
     () => ({ isNew: false, query: query.trim(), marks, invalidPaths: invalidPaths.split(' ') }),
     [query, marks, invalidPaths],
   )
@@ -186,7 +186,7 @@ function Editor({ service, live, names }: EditorProps) {
     >
       <DetailHeader
         crumb={{ label: 'Services', to: address.services(connection.id) }}
-        parent={{ label: service.name, to: page }}
+        parent={{ label: service.name, to: serviceUrl }}
         title="Edit"
         pill={<Pill status={status}>{word}</Pill>}
         note={
@@ -238,7 +238,7 @@ function Editor({ service, live, names }: EditorProps) {
                 after={changes.reduce((spec, each) => withSetting(spec, each, names), live)}
               />
             ) : (
-              <FormPageContext value={frame}>
+              <FormPageContext value={pageState}>
                 <ImageSection form={form} image={service.image.replace(/@.*$/, '')} />
                 <CommandSection form={form} />
                 <EnvironmentSection form={form} />
@@ -275,8 +275,8 @@ function Editor({ service, live, names }: EditorProps) {
               <div className={classes.stackFile}>
                 <StackFileChoice
                   file={currentPreview.stackFile}
-                  isWanted={changesFile}
-                  onChange={setChangesFile}
+                  isWanted={updatesStackFile}
+                  onChange={setUpdatesStackFile}
                 />
               </div>
             )}
@@ -309,10 +309,10 @@ function Editor({ service, live, names }: EditorProps) {
               />
             )}
           </div>
-          <Button variant="default" size="md" onClick={() => void navigate(page)}>
+          <Button variant="default" size="md" onClick={() => void navigate(serviceUrl)}>
             Cancel
           </Button>
-          <DisabledReason reason={reason}>
+          <DisabledReason reason={disabledReason}>
             <Button type="submit" size="md" loading={run.busy}>
               Update {service.name}
             </Button>
@@ -326,11 +326,11 @@ function Editor({ service, live, names }: EditorProps) {
 
 /** Raw JSON for the settings that the form has no fields for. */
 function OtherSettings({ live }: { readonly live: Json }) {
-  const others = getUneditableFields(live)
-  if (Object.keys(others).length === 0) return null
+  const uneditableFields = getUneditableFields(live)
+  if (Object.keys(uneditableFields).length === 0) return null
   return (
     <FormSection title="Other settings" fields={[]} summary="not editable here; kept unchanged">
-      <OtherJson text={JSON.stringify(others, null, 2)} />
+      <OtherJson text={JSON.stringify(uneditableFields, null, 2)} />
     </FormSection>
   )
 }

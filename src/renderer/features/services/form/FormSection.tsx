@@ -18,11 +18,11 @@ export interface FormSectionProps {
 }
 
 export function FormSection({ title, summary, fields, action, isOpen = false, children }: FormSectionProps) {
-  const frame = useFormPage()
-  const { isNew, query, invalidPaths } = frame
+  const pageState = useFormPage()
+  const { isNew, query, invalidPaths } = pageState
   const id = useId()
   const [open, setOpen] = useState(isNew || isOpen)
-  const changes = fields.flatMap((field) => getFieldChanges(frame, field))
+  const changes = fields.flatMap((field) => getFieldChanges(pageState, field))
   const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
     invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
@@ -47,7 +47,9 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
       {isShown && (
         <div className={classes.body} data-setting={titleMatches || undefined}>
           {/* If the title matches the search, show the whole section. */}
-          <FormPageContext value={titleMatches ? { ...frame, query: '' } : frame}>{children}</FormPageContext>
+          <FormPageContext value={titleMatches ? { ...pageState, query: '' } : pageState}>
+            {children}
+          </FormPageContext>
         </div>
       )}
     </section>

@@ -41,8 +41,8 @@ export function EnvironmentSection({ form }: SectionProps) {
           onPaste={(variables) => {
             const pasted = new Map(variables)
             const updated = pairs.map((pair) => ({ ...pair, value: pasted.get(pair.key) ?? pair.value }))
-            const others = [...pasted].filter(([name]) => !pairs.some(({ key }) => key === name))
-            change([...updated, ...others.map(([key, value]) => ({ key, value }))])
+            const newVariables = [...pasted].filter(([name]) => !pairs.some(({ key }) => key === name))
+            change([...updated, ...newVariables.map(([key, value]) => ({ key, value }))])
           }}
         />
       </PairRows>
@@ -95,12 +95,12 @@ function PasteVariables({
 
 export function LabelsSection({ form }: SectionProps) {
   const { labels, containerLabels } = form.values
-  const all = labels.length + containerLabels.length
+  const labelCount = labels.length + containerLabels.length
   return (
     <FormSection
       title="Labels"
       fields={['labels', 'containerLabels']}
-      summary={all === 0 ? 'none' : formatPlural(all, 'label')}
+      summary={labelCount === 0 ? 'none' : formatPlural(labelCount, 'label')}
     >
       <h3 className={classes.sub}>Service labels</h3>
       <PairRows
@@ -178,11 +178,11 @@ export function PairRows({
   onChange,
   children,
 }: PairRowsProps) {
-  const frame = useFormPage()
-  const { query, marks } = frame
+  const pageState = useFormPage()
+  const { query, marks } = pageState
   const [showAll, setShowAll] = useState(false)
   const replace = (index: number, change: Partial<PairValues>): void =>
-    onChange(pairs.map((pair, at) => (at === index ? { ...pair, ...change } : pair)))
+    onChange(pairs.map((pair, position) => (position === index ? { ...pair, ...change } : pair)))
   const isCollapsed = (pair: PairValues, index: number): boolean =>
     !showAll &&
     query === '' &&
@@ -191,7 +191,7 @@ export function PairRows({
     index >= MAX_VISIBLE_PAIRS &&
     !marks.has(`${field}.${pair.key}`)
   const collapsedCount = pairs.filter(isCollapsed).length
-  const removed = getFieldChanges(frame, field)
+  const removed = getFieldChanges(pageState, field)
     .map(([path, mark]) => ({ key: path.slice(field.length + 1), mark }))
     .filter(({ key }) => key !== '' && !pairs.some((pair) => pair.key === key))
   return (
@@ -253,7 +253,7 @@ export function PairRows({
               {ownerNote === null ? (
                 <ActionIcon
                   aria-label={`Remove ${noun} ${key === '' ? index + 1 : key}`}
-                  onClick={() => onChange(pairs.filter((_, at) => at !== index))}
+                  onClick={() => onChange(pairs.filter((_, position) => position !== index))}
                 >
                   <IconTrash size={16} stroke={1.6} aria-hidden />
                 </ActionIcon>

@@ -6,7 +6,7 @@ import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList, FieldRow } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import type { Peaks } from './usePeaks.ts'
+import type { PeakUsage } from './usePeakUsage.ts'
 import { RemoveButton } from './RemoveButton.tsx'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
@@ -122,7 +122,7 @@ function Rules({ form, field, noun, example, data }: RulesProps) {
 
 export interface ResourcesSectionProps extends SectionProps {
   /** The tasks' recent peak usage. */
-  readonly peaks?: Peaks
+  readonly peaks?: PeakUsage
 }
 
 export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
@@ -152,12 +152,12 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
 }
 
 function suggestConstraints(nodes: readonly SwarmNode[]): string[] {
-  const found = new Set(['node.role==manager', 'node.role==worker'])
+  const suggestions = new Set(['node.role==manager', 'node.role==worker'])
   for (const node of nodes) {
-    found.add(`node.hostname==${node.hostname}`)
-    for (const [key, value] of Object.entries(node.labels)) found.add(`node.labels.${key}==${value}`)
+    suggestions.add(`node.hostname==${node.hostname}`)
+    for (const [key, value] of Object.entries(node.labels)) suggestions.add(`node.labels.${key}==${value}`)
   }
-  return [...found].sort().slice(0, 200)
+  return [...suggestions].sort().slice(0, 200)
 }
 
 const labelsOf = (nodes: readonly SwarmNode[]): string[] =>

@@ -41,8 +41,8 @@ function SettingInput({ form, field, id }: InputProps): ReactNode {
   const row = getSettingRow(field)
   const { placeholder, unit } = row
   const value = textOf(getPath(form.values, ...field.split('.')))
-  const change = (typed: string | number | boolean | null): void =>
-    form.setFieldValue(field, String(typed ?? ''))
+  const change = (input: string | number | boolean | null): void =>
+    form.setFieldValue(field, String(input ?? ''))
   const props = { id, ...form.getInputProps(field), value }
   switch (row.kind) {
     case 'switch':
@@ -76,11 +76,11 @@ function SettingInput({ form, field, id }: InputProps): ReactNode {
         />
       )
     default: {
-      const isLine = row.kind === 'words'
+      const isCommandLine = row.kind === 'words'
       return (
         <TextInput
           {...props}
-          {...(isLine ? { classNames: { input: classes.mono ?? '' } } : { w: 200 })}
+          {...(isCommandLine ? { classNames: { input: classes.mono ?? '' } } : { w: 200 })}
           placeholder={placeholder}
           spellCheck={false}
           {...(unit === undefined

@@ -8,7 +8,7 @@ import {
   formatSettingValue,
 } from './serviceEdits.ts'
 import type { FormValues } from './formValues.ts'
-import { toFormValues } from './specForm.ts'
+import { toFormValues } from './specFormMapping.ts'
 
 const names = { networks: [{ id: 'n1', name: 'back' }], secrets: [], configs: [] }
 const spec: Json = {

@@ -13,7 +13,14 @@ import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { imageParts } from '../../../ui/format.ts'
 import { formatListItem } from './formatListItem.ts'
 import { createFieldParser, toDraft, type FormValues, type PairValues } from './formValues.ts'
-import { formFields, isExtra, toFormValues, isTouched, getFormValue, type FormField } from './specForm.ts'
+import {
+  formFields,
+  isExtraSetting,
+  toFormValues,
+  isTouched,
+  getFormValue,
+  type FormField,
+} from './specFormMapping.ts'
 
 export interface ServiceEdits {
   readonly changes: readonly ServiceChange[]
@@ -75,7 +82,7 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
   const extra = formFields.filter(
-    (field) => isExtra(field) && (field.setting !== 'restart.windowNs' || values.restart.set),
+    (field) => isExtraSetting(field) && (field.setting !== 'restart.windowNs' || values.restart.set),
   )
   const paths = extra.flatMap((each) => each.paths)
   return {

@@ -19,7 +19,7 @@ import {
   formatSettingValue,
   type ServiceEdits,
 } from './serviceEdits.ts'
-import { formFields, toFormValues, isTouched, getFormValue } from './specForm.ts'
+import { formFields, toFormValues, isTouched, getFormValue } from './specFormMapping.ts'
 
 export interface ServiceEdit extends ServiceEdits {
   readonly form: ServiceForm
@@ -44,23 +44,27 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
   const conflicts = useMemo(() => findConflicts(live, changes, names), [live, changes, names])
 
   const syncWithLive = useEffectEvent(() => {
-    const [before, current] = [toFormValues(baseline, names), toFormValues(live, names)]
-    const touched = formFields.filter((field) => isTouched(field, before, values))
-    form.setValues(current)
+    const [baselineValues, liveValues] = [toFormValues(baseline, names), toFormValues(live, names)]
+    const touched = formFields.filter((field) => isTouched(field, baselineValues, values))
+    form.setValues(liveValues)
     for (const path of ['withRegistryAuth', ...touched.flatMap(({ paths }) => paths)]) {
       form.setFieldValue(path, getFormValue(values, path))
     }
     for (const field of pairFields) {
-      const pairs = mergePairs(getPairs(values, field), getPairs(before, field), getPairs(current, field))
+      const pairs = mergePairs(
+        getPairs(values, field),
+        getPairs(baselineValues, field),
+        getPairs(liveValues, field),
+      )
       setPairs(form, field, pairs)
     }
     setBaseline(rebaseBaseline(live, changes, names))
   })
-  const text = stableStringify(live)
-  useEffect(() => syncWithLive(), [text])
+  const liveSpecKey = stableStringify(live)
+  useEffect(() => syncWithLive(), [liveSpecKey])
 
   const marks = useMemo(() => {
-    const [before, current] = [toFormValues(baseline, names), toFormValues(live, names)]
+    const [baselineValues, liveValues] = [toFormValues(baseline, names), toFormValues(live, names)]
     const restore = (change: ServiceChange, from: FormValues): void => {
       if ('name' in change) {
         const previous = getPairs(from, change.field).find(({ key }) => key === change.name)
@@ -75,16 +79,16 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
     }
     return new Map(
       changes.map((change): readonly [string, FieldChange] => [
-        pathOf(change, before, values),
+        pathOf(change, baselineValues, values),
         {
-          previous: formatSettingValue(change, before),
-          undo: () => restore(change, before),
+          previous: formatSettingValue(change, baselineValues),
+          undo: () => restore(change, baselineValues),
           conflict: !conflicts.includes(change)
             ? null
             : {
-                theirs: formatSettingValue(change, current),
+                theirs: formatSettingValue(change, liveValues),
                 takeTheirs: () => {
-                  restore(change, current)
+                  restore(change, liveValues)
                   accept(change)
                 },
                 keepMine: () => accept(change),
@@ -110,13 +114,14 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
 }
 
 /** The path of the field to highlight for a change. */
-function pathOf(change: ServiceChange, before: FormValues, values: FormValues): string {
+function pathOf(change: ServiceChange, baselineValues: FormValues, values: FormValues): string {
   if ('name' in change) return `${change.field}.${change.name}`
   const paths = fieldOf(change)?.paths ?? []
-  const differing = paths.find(
-    (path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)),
+  const changedPath = paths.find(
+    (path) =>
+      stableStringify(getFormValue(baselineValues, path)) !== stableStringify(getFormValue(values, path)),
   )
-  return differing ?? paths[0] ?? change.field
+  return changedPath ?? paths[0] ?? change.field
 }
 
 function setPairs(form: ServiceForm, field: PairField, pairs: readonly PairValues[]): void {

@@ -7,7 +7,7 @@ import type { Validated } from '../../../ui/form/validation.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
-import { planOf, withPlan } from '../plans.ts'
+import { planOf, withPlan } from '../serverRoles.ts'
 import { useSetup } from '../setupContext.ts'
 import { findOverlappingAddresses, defaultPool, findFreePool, describePoolCapacity } from './addressPools.ts'
 import { summarizeAdvanced, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
@@ -38,7 +38,7 @@ export function AdvancedPanel() {
   const optionsError =
     setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
   /** These settings cannot change after the swarm is created. */
-  const isFixed = setup.inside.length > 0
+  const isLocked = setup.inside.length > 0
   const subnet = Number(values.subnetSize)
   return (
     <CollapsiblePanel
@@ -51,7 +51,7 @@ export function AdvancedPanel() {
       }
       notice={
         kind === 'new' &&
-        !isFixed && (
+        !isLocked && (
           <OverlapWarning pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
         )
       }
@@ -63,7 +63,7 @@ export function AdvancedPanel() {
               label="Overlay address pools"
               description="Overlay networks connect services across all servers. Their subnets are allocated from these ranges."
               placeholder={`Default: ${defaultPool}`}
-              disabled={isFixed}
+              disabled={isLocked}
               {...text('pools')}
             />
             <TextInput
@@ -74,14 +74,14 @@ export function AdvancedPanel() {
               }
               inputMode="numeric"
               leftSection="/"
-              disabled={isFixed}
+              disabled={isLocked}
               {...text('subnetSize')}
             />
             <TextInput
               label="Data path port"
               description="The UDP port for overlay traffic between servers. Change it if 4789 is in use, for example by VMware NSX."
               inputMode="numeric"
-              disabled={isFixed}
+              disabled={isLocked}
               {...text('dataPathPort')}
             />
           </Row>
@@ -94,7 +94,7 @@ export function AdvancedPanel() {
                 : 'Managers rejoin automatically after a restart. Anyone with a copy of a manager’s disk can read the swarm’s secrets. You can change this later.'
             }
             checked={choices.options.autolock}
-            disabled={isFixed}
+            disabled={isLocked}
             onChange={(event) => {
               const autolock = event.currentTarget.checked
               change((current) => ({ options: { ...current.choices.options, autolock } }))
@@ -138,16 +138,16 @@ function OverlapWarning({ pools, subnet, onPool }: OverlapWarningProps) {
   const overlapping = findOverlappingAddresses(setup, pools, subnet)
   if (overlapping.length === 0) return null
   const serverNames = [...new Set(overlapping.map((each) => names.get(each.machineId) ?? each.address))]
-  const free = findFreePool(setup, subnet)
+  const freePool = findFreePool(setup, subnet)
   return (
     <div className={classes.overlapWarning}>
       <StatusLabel status="warn">
         The swarm’s networks would overlap the addresses of{' '}
         {serverNames.length > 3 ? `${serverNames.length} servers` : formatList(serverNames)}.
       </StatusLabel>
-      {free !== null && (
-        <Button size="xs" variant="default" onClick={() => onPool(free)}>
-          Use {free} instead
+      {freePool !== null && (
+        <Button size="xs" variant="default" onClick={() => onPool(freePool)}>
+          Use {freePool} instead
         </Button>
       )}
     </div>

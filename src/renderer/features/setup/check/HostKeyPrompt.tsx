@@ -29,7 +29,7 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
   const [pasted, setPasted] = useState('')
   const [first] = keys
   if (first === undefined) return null
-  const only = keys.length === 1 ? first : null
+  const singleKey = keys.length === 1 ? first : null
   const trust = (verified: readonly UnknownKey[]) =>
     request.run(async () => {
       await trustKeys(client, verified)
@@ -44,20 +44,20 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
   return (
     <section
       className={classes.key}
-      aria-label={only === null ? 'First connections' : `First connection to ${only.label}`}
+      aria-label={singleKey === null ? 'First connections' : `First connection to ${singleKey.label}`}
     >
       <p className={classes.keyHead}>
         <IconKey size={15} stroke={1.6} aria-hidden />
-        <b>First connection to {only?.label ?? formatPlural(keys.length, 'server')}</b>
+        <b>First connection to {singleKey?.label ?? formatPlural(keys.length, 'server')}</b>
         <span className={typography.note}>
-          {only === null ? 'their host keys are' : 'its host key is'} not known yet, which is normal for a new
-          server
+          {singleKey === null ? 'their host keys are' : 'its host key is'} not known yet, which is normal for
+          a new server
         </span>
       </p>
       <ul className={classes.fingerprints}>
         {keys.map((each) => (
           <li key={`${each.key.host}:${each.key.port} ${each.key.fingerprint}`}>
-            {only === null && <span>{each.label}</span>}
+            {singleKey === null && <span>{each.label}</span>}
             <code>{each.key.fingerprint}</code>
           </li>
         ))}
@@ -65,9 +65,9 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
       <div className={classes.keyFoot}>
         <Checkbox
           label={
-            only === null
+            singleKey === null
               ? `I verified that all ${keys.length} fingerprints match`
-              : `I verified that the fingerprint of ${only.label} matches`
+              : `I verified that the fingerprint of ${singleKey.label} matches`
           }
           checked={request.busy}
           disabled={request.busy}
@@ -82,17 +82,17 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
           <p>Compare with the fingerprint that your provider shows, or run this on the server’s console:</p>
           <CommandLine
             commands={
-              only === null
+              singleKey === null
                 ? 'for key in /etc/ssh/ssh_host_*_key.pub; do ssh-keygen -lf $key; done'
-                : `ssh-keygen -lf ${keyFile(only.key.keyType)}`
+                : `ssh-keygen -lf ${keyFile(singleKey.key.keyType)}`
             }
             label="Command to show the fingerprint"
           />
           <Textarea
-            label={only === null ? 'Or paste the full output from all servers' : 'Or paste the output'}
+            label={singleKey === null ? 'Or paste the full output from all servers' : 'Or paste the output'}
             value={pasted}
             onChange={(event) => paste(event.currentTarget.value)}
-            rows={only === null ? 3 : 1}
+            rows={singleKey === null ? 3 : 1}
             classNames={{ input: classes.textarea ?? '' }}
             autoComplete="off"
             spellCheck={false}

@@ -12,7 +12,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
   const { id, label, commands, finding, note, needed } = repair
   const chosen = isChosen(setup, repair)
   // A blocked port is reported on the sending server, but may be fixed on the receiving one.
-  const isOwn = setup.checks.some(
+  const isLocalFinding = setup.checks.some(
     (check) => check.machineId === repair.machineId && check.findings.some(({ text }) => text === finding),
   )
   const name = names.get(repair.machineId) ?? ''
@@ -25,7 +25,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
             <>
               <b>{label}</b>{' '}
               <span className={typography.note}>
-                {isOwn ? lowercaseFirstWord(finding) : 'needed by the other servers'}
+                {isLocalFinding ? lowercaseFirstWord(finding) : 'needed by the other servers'}
               </span>
             </>
           }

@@ -26,14 +26,14 @@ export interface SecretFormProps {
 
 /** If several servers need the same kind of secret, only the first shows a field by default. */
 export function SecretForm({ prompt, prompts }: SecretFormProps) {
-  const [isOwn, setOwn] = useState(false)
-  const same = similarPrompts(prompts, prompt)
-  if (same[0] === prompt) return <Field prompt={prompt} others={same} />
-  if (isOwn) return <Field prompt={prompt} others={[prompt]} />
+  const [usesOwnSecret, setUsesOwnSecret] = useState(false)
+  const matchingPrompts = similarPrompts(prompts, prompt)
+  if (matchingPrompts[0] === prompt) return <Field prompt={prompt} others={matchingPrompts} />
+  if (usesOwnSecret) return <Field prompt={prompt} others={[prompt]} />
   return (
     <p className={classes.line}>
       <span className={typography.note}>Uses the credentials entered above.</span>
-      <UnstyledButton className={classes.link} onClick={() => setOwn(true)}>
+      <UnstyledButton className={classes.link} onClick={() => setUsesOwnSecret(true)}>
         Enter different credentials for {prompt.target}
       </UnstyledButton>
     </p>

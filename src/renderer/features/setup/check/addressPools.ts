@@ -73,10 +73,12 @@ export function findOverlappingAddresses(
   const size = 2 ** (32 - subnetSize)
   return setup.checks.flatMap(({ machineId, facts }) =>
     (facts?.addresses ?? []).flatMap(({ address }) => {
-      const at = parsePool(`${address}/32`)?.from
-      if (at === undefined) return []
+      const numericAddress = parsePool(`${address}/32`)?.from
+      if (numericAddress === undefined) return []
       const pool = pools.find(
-        (each) => at >= each.from && at <= Math.min(each.to, each.from + EARLY_SUBNET_COUNT * size - 1),
+        (each) =>
+          numericAddress >= each.from &&
+          numericAddress <= Math.min(each.to, each.from + EARLY_SUBNET_COUNT * size - 1),
       )
       return pool === undefined ? [] : [{ machineId, address, pool: pool.text }]
     }),

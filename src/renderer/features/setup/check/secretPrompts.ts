@@ -25,8 +25,8 @@ export interface SecretPrompt {
   readonly changesLogin: boolean
 }
 
-const accepted = z.object({ accepts: z.array(z.string()) })
-const sudo = z.object({ sudo: z.enum(['missing', 'refused']) })
+const authMethodsSchema = z.object({ accepts: z.array(z.string()) })
+const sudoDetailsSchema = z.object({ sudo: z.enum(['missing', 'refused']) })
 const isWrong = ({ details }: AppErrorData): boolean => details?.['wrong'] === true
 
 /** Returns the prompt to show for a server, or null if entering a secret would not fix its error. */
@@ -84,7 +84,7 @@ function promptForError(
     case 'ssh.authFailed': {
       if (auth?.kind === 'password')
         return { ...defaults, kind: 'password', rejection: `${defaults.target} did not accept the password.` }
-      const methods = accepted.safeParse(error.details).data?.accepts ?? []
+      const methods = authMethodsSchema.safeParse(error.details).data?.accepts ?? []
       // The SSH key was accepted but the interactive response was wrong. The next login attempt prompts again.
       if (
         auth?.kind === 'interactive' ||
@@ -96,7 +96,7 @@ function promptForError(
         : null
     }
     case 'host.rootNeeded': {
-      const sudoState = sudo.safeParse(error.details).data?.sudo
+      const sudoState = sudoDetailsSchema.safeParse(error.details).data?.sudo
       if (sudoState === undefined) return null
       const rejection = sudoState === 'refused' ? 'sudo did not accept the password.' : null
       return { ...defaults, kind: 'sudo', hop: SUDO_HOP, rejection }
@@ -146,18 +146,18 @@ export function toSubmission(
   secret: string,
 ): SecretSubmission {
   const ids = new Set(prompts.map((each) => each.machineId))
-  const sharing = choices.machines.filter(({ way }) => way.kind === 'shared')
+  const sharedLoginMachines = choices.machines.filter(({ way }) => way.kind === 'shared')
   // Replace the shared password only if all servers that use it need a new one. Otherwise it may still be valid.
-  const isShared = sharing.length > 1 && sharing.every(({ id }) => ids.has(id))
-  const changed = prompts.filter((each) => each.changesLogin)
+  const isShared = sharedLoginMachines.length > 1 && sharedLoginMachines.every(({ id }) => ids.has(id))
+  const loginChanges = prompts.filter((each) => each.changesLogin)
   const secrets = prompts.flatMap((prompt) => {
     if (prompt.changesLogin) return []
-    const usesSharedLogin = isShared && sharing.some(({ id }) => id === prompt.machineId)
+    const usesSharedLogin = isShared && sharedLoginMachines.some(({ id }) => id === prompt.machineId)
     return [{ machineId: usesSharedLogin ? null : prompt.machineId, hop: prompt.hop }]
   })
   const seen = new Set<string>()
   return {
-    choices: changed.length === 0 ? null : withPasswords(choices, changed, isShared, secret),
+    choices: loginChanges.length === 0 ? null : withPasswords(choices, loginChanges, isShared, secret),
     secrets: secrets.filter(({ machineId, hop }) => {
       const key = `${machineId} ${hop}`
       return !seen.has(key) && seen.add(key)
@@ -181,8 +181,9 @@ function withPasswords(
     if (hop === undefined || (isShared && machine.way.kind === 'shared')) return machine
     const endpoint = machineEndpoint(machine, shared)
     if (endpoint.kind !== 'ssh') return machine
-    const own = hop === 0 ? { ...endpoint, auth } : { ...endpoint, jump: jumpWith(endpoint.jump, hop) }
-    return { id: machine.id, way: { kind: 'own', endpoint: own } }
+    const updatedEndpoint =
+      hop === 0 ? { ...endpoint, auth } : { ...endpoint, jump: jumpWith(endpoint.jump, hop) }
+    return { id: machine.id, way: { kind: 'own', endpoint: updatedEndpoint } }
   })
   const [hop = 0] = choices.machines.flatMap(({ id, way }) =>
     way.kind === 'shared' ? (byId.get(id) ?? []) : [],

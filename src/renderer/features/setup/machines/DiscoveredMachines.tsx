@@ -25,10 +25,10 @@ export function DiscoveredMachines() {
   const [filter, setFilter] = useState('')
   const hosts = (found.data ?? []).filter((each) => routeForEndpoint(each.endpoint) !== null)
   const { machines, shared } = setup.choices
-  const taken = new Map(machines.map((each) => [machineKey(each, shared), each.id]))
+  const machineIdsByKey = new Map(machines.map((each) => [machineKey(each, shared), each.id]))
   const idOf = (host: DiscoveredEndpoint): string | undefined => {
     const route = routeForEndpoint(host.endpoint)
-    return route === null ? undefined : taken.get(machineKey({ id: 'found', way: route }, shared))
+    return route === null ? undefined : machineIdsByKey.get(machineKey({ id: 'found', way: route }, shared))
   }
   return (
     <Panel title="Found on this computer" count={hosts.length === 0 ? undefined : hosts.length}>

@@ -26,30 +26,30 @@ export function MachinesPage() {
   const { setup, waitForSave } = useSetup()
   const navigate = useNavigate()
   const saveHosts = useAddHosts()
-  const next = useAsyncRequest()
-  const [typed, setTyped] = useState(() => loadHostInput(setup.id))
+  const submitRequest = useAsyncRequest()
+  const [hostInput, setHostInput] = useState(() => loadHostInput(setup.id))
   const [lineErrors, setLineErrors] = useState<readonly HostError[]>([])
   const { machines, shared } = setup.choices
-  const { hosts } = parseHosts(typed)
+  const { hosts } = parseHosts(hostInput)
   const count = machines.length + addHosts(setup.choices, hosts).added.length
   const hasDuplicates = findDuplicates(machines, shared).size > 0
   const disabledReason =
-    machines.length === 0 && typed.trim() === ''
+    machines.length === 0 && hostInput.trim() === ''
       ? 'Enter a server to continue'
       : hasDuplicates
         ? 'Remove the duplicate server'
         : null
   const updateInput = (text: string) => {
-    setTyped(text)
+    setHostInput(text)
     setLineErrors([])
     saveHostInput(setup.id, text)
   }
   const submit = () => {
     if (disabledReason !== null) return
-    const parsed = parseHosts(typed)
+    const parsed = parseHosts(hostInput)
     setLineErrors(parsed.errors)
     if (parsed.errors.length > 0) return
-    void next.run(async () => {
+    void submitRequest.run(async () => {
       if (parsed.hosts.length > 0) await saveHosts(parsed.hosts)
       await waitForSave()
       updateInput('')
@@ -61,7 +61,9 @@ export function MachinesPage() {
       title={setup.kind === 'new' ? 'Choose servers for the new swarm' : 'Choose servers to add to the swarm'}
       description="Use any Linux server that you can reach over SSH, with or without Docker. You can review all changes before they are made."
       problem={
-        next.error !== null && <ErrorNotice error={next.error} title="The servers could not be added." />
+        submitRequest.error !== null && (
+          <ErrorNotice error={submitRequest.error} title="The servers could not be added." />
+        )
       }
       footer={
         <>
@@ -71,7 +73,7 @@ export function MachinesPage() {
           <DisabledReason reason={disabledReason}>
             <Button
               size="md"
-              loading={next.busy}
+              loading={submitRequest.busy}
               rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
               onClick={submit}
             >
@@ -95,8 +97,8 @@ export function MachinesPage() {
                 label={machines.length === 0 ? 'Addresses' : 'More addresses'}
                 description="One per line: a hostname, IP address, user@host:port or full ssh command. Press Ctrl+Enter to continue."
                 placeholder={'10.40.0.11\n10.40.0.12\ndeploy@fra-3:2222'}
-                value={typed}
-                rows={Math.min(16, Math.max(4, typed.split('\n').length + 1))}
+                value={hostInput}
+                rows={Math.min(16, Math.max(4, hostInput.split('\n').length + 1))}
                 onChange={(event) => updateInput(event.currentTarget.value)}
                 onKeyDown={(event: KeyboardEvent) => {
                   if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return

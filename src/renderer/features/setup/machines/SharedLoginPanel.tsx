@@ -32,12 +32,13 @@ export function SharedLoginPanel() {
     if (values.login.user.trim() !== shared.user) form.set({ login: { ...values.login, user: shared.user } })
   }
   const [isSaved, setSaved] = useState(false)
-  const sharing = machines.filter((each) => each.way.kind === 'shared')
-  const missing = sharing.filter((each) => setup.secretsMissing.includes(each.id)).length
+  const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
+  const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
   // Whether a key needs a passphrase is unknown until it is used, so do not claim that one is saved.
-  const isKnown =
-    isSaved || (sharing.length > 0 && missing === 0 && hops.some((hop) => hop.auth === 'password'))
+  const isSecretSaved =
+    isSaved ||
+    (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))
   const hasSecret = hops.some((hop) => hop.auth === 'key' || hop.auth === 'password')
 
   const edit = (changes: Partial<SharedLoginForm>) => {
@@ -79,20 +80,20 @@ export function SharedLoginPanel() {
           onChange={(login) => edit({ login })}
           errors={errors}
           path="target"
-          secretKnown={isKnown}
+          secretKnown={isSecretSaved}
           withHost={false}
         />
         <JumpFields
           jump={values.jump}
           onChange={(jump) => edit({ jump })}
           errors={errors}
-          secretKnown={isKnown}
+          secretKnown={isSecretSaved}
         />
         {hasSecret && (
           <div role="status" className={typography.note}>
-            {missing > 0 ? (
+            {missingCount > 0 ? (
               <StatusLabel status="warn">
-                The password is missing for {formatPlural(missing, 'server')}
+                The password is missing for {formatPlural(missingCount, 'server')}
               </StatusLabel>
             ) : (
               describeSecretStorage(app.data?.secrets ?? null)

@@ -16,13 +16,13 @@ export function groupSteps(
   const byMachine = new Map<string, OperationStep[]>()
   const others: OperationStep[] = []
   // Try longer names first, so that `fra-10` is not mistaken for `fra-1`.
-  const named = [...names].toSorted(([, a], [, b]) => b.length - a.length)
+  const longestNamesFirst = [...names].toSorted(([, a], [, b]) => b.length - a.length)
   for (const step of operation?.steps ?? []) {
     const planned = steps.find((each) => each.title === step.title)
     const machineId =
       planned === undefined
         ? (repairs.find((each) => each.title === step.title)?.machineId ??
-          named.find(([, name]) => mentions(step.title, name))?.[0] ??
+          longestNamesFirst.find(([, name]) => mentions(step.title, name))?.[0] ??
           null)
         : planned.machineId
     if (machineId === null) others.push(step)
@@ -33,6 +33,8 @@ export function groupSteps(
 
 /** Matches the name only as a whole word. */
 export const mentions = (text: string, name: string): boolean => {
-  const at = text.indexOf(name)
-  return at >= 0 && !/[\w-]/.test(text[at - 1] ?? ' ') && !/[\w-]/.test(text[at + name.length] ?? ' ')
+  const index = text.indexOf(name)
+  return (
+    index >= 0 && !/[\w-]/.test(text[index - 1] ?? ' ') && !/[\w-]/.test(text[index + name.length] ?? ' ')
+  )
 }

@@ -23,7 +23,7 @@ import {
 } from '@codemirror/view'
 import { useEffect, useLayoutEffect, useRef } from 'react'
 import type { ComposeProblem } from '../../../../shared/model/stack.ts'
-import { composeCompletion, composeHover, type KnownNames } from './composeAssist.ts'
+import { composeCompletion, composeHover, type KnownNames } from './composeLanguageSupport.ts'
 import { codeTheme } from './codeTheme.ts'
 import { dockerfileLanguage, isDockerfile } from './dockerfileLanguage.ts'
 import { isYaml } from './sourceEdits.ts'
@@ -63,7 +63,7 @@ export interface CodeEditorProps {
   /** Called on Ctrl+S or Cmd+S. */
   readonly onPlan: () => void
   /** Called on F8 and Shift+F8 with the cursor's 1-based line and column. */
-  readonly onNextProblem: (line: number, column: number, back: boolean) => void
+  readonly onNextProblem: (line: number, column: number, backward: boolean) => void
   readonly problems: readonly ComposeProblem[]
   readonly names: KnownNames
   readonly jump: JumpTarget | null
@@ -74,9 +74,9 @@ export interface CodeEditorProps {
 export function CodeEditor(props: CodeEditorProps) {
   const { path, text, problems, jump } = props
   const parent = useRef<HTMLDivElement>(null)
-  const latest = useRef(props)
+  const latestProps = useRef(props)
   useLayoutEffect(() => {
-    latest.current = props
+    latestProps.current = props
   })
   const view = useRef<EditorView | null>(null)
   const openPath = useRef(path)
@@ -88,10 +88,10 @@ export function CodeEditor(props: CodeEditorProps) {
     if (parent.current === null) return undefined
     const editor = new EditorView({
       parent: parent.current,
-      state: createEditorState(latest.current.path, latest.current.text, latest, reportedText),
+      state: createEditorState(latestProps.current.path, latestProps.current.text, latestProps, reportedText),
     })
     view.current = editor
-    openPath.current = latest.current.path
+    openPath.current = latestProps.current.path
     return () => {
       editor.destroy()
       view.current = null
@@ -104,7 +104,7 @@ export function CodeEditor(props: CodeEditorProps) {
     if (openPath.current !== path) {
       states.current.set(openPath.current, editor.state)
       openPath.current = path
-      editor.setState(states.current.get(path) ?? createEditorState(path, text, latest, reportedText))
+      editor.setState(states.current.get(path) ?? createEditorState(path, text, latestProps, reportedText))
     }
     // The parent replaced the text, for example after an upload. Apply it as one change so that it can be undone.
     if (text !== reportedText.current && !equals(editor.state.doc, text)) {
@@ -146,11 +146,14 @@ interface LatestPropsRef {
 function createEditorState(
   path: string,
   text: string,
-  latest: LatestPropsRef,
+  latestProps: LatestPropsRef,
   reportedText: ReportedTextRef,
 ): EditorState {
   const isPlain = text.length > MAX_HIGHLIGHT_CHARS
-  return EditorState.create({ doc: text, extensions: createExtensions(path, isPlain, latest, reportedText) })
+  return EditorState.create({
+    doc: text,
+    extensions: createExtensions(path, isPlain, latestProps, reportedText),
+  })
 }
 
 interface ReportedTextRef {
@@ -163,7 +166,7 @@ const CHANGE_DEBOUNCE_MS = 400
 function createExtensions(
   path: string,
   isPlain: boolean,
-  latest: LatestPropsRef,
+  latestProps: LatestPropsRef,
   reportedText: ReportedTextRef,
 ): Extension {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -174,8 +177,8 @@ function createExtensions(
     const text = pendingDoc.toString()
     pendingDoc = null
     // The user may have switched to another file during the debounce delay.
-    if (latest.current.path === path) reportedText.current = text
-    latest.current.onChange(path, text)
+    if (latestProps.current.path === path) reportedText.current = text
+    latestProps.current.onChange(path, text)
   }
   const scheduleChange = (doc: Text): void => {
     pendingDoc = doc
@@ -183,9 +186,9 @@ function createExtensions(
     clearTimeout(timer)
     timer = setTimeout(flushChange, CHANGE_DEBOUNCE_MS)
   }
-  const goToProblem = (editor: EditorView, back: boolean): boolean => {
+  const goToProblem = (editor: EditorView, backward: boolean): boolean => {
     const line = editor.state.doc.lineAt(editor.state.selection.main.head)
-    latest.current.onNextProblem(line.number, editor.state.selection.main.head - line.from + 1, back)
+    latestProps.current.onNextProblem(line.number, editor.state.selection.main.head - line.from + 1, backward)
     return true
   }
   return [
@@ -206,8 +209,8 @@ function createExtensions(
       spellcheck: 'false',
       autocorrect: 'off',
       tabindex: '0',
-      'aria-label': latest.current.label,
-      'aria-describedby': latest.current.describedBy,
+      'aria-label': latestProps.current.label,
+      'aria-describedby': latestProps.current.describedBy,
     }),
     isPlain
       ? []
@@ -215,7 +218,7 @@ function createExtensions(
           bracketMatching(),
           foldGutter(),
           highlightSelectionMatches(),
-          isYaml(path) ? composeSupport(latest) : isDockerfile(path) ? dockerfileLanguage : [],
+          isYaml(path) ? composeSupport(latestProps) : isDockerfile(path) ? dockerfileLanguage : [],
         ],
     keymap.of([
       {
@@ -223,7 +226,7 @@ function createExtensions(
         preventDefault: true,
         run: () => {
           flushChange()
-          latest.current.onPlan()
+          latestProps.current.onPlan()
           return true
         },
       },
@@ -262,10 +265,10 @@ function newLineUnderKey(editor: EditorView): boolean {
   return true
 }
 
-const composeSupport = (latest: LatestPropsRef): Extension => [
+const composeSupport = (latestProps: LatestPropsRef): Extension => [
   yaml(),
   keymap.of([{ key: 'Enter', run: newLineUnderKey }]),
-  autocompletion({ override: [composeCompletion(() => latest.current.names)], icons: false }),
+  autocompletion({ override: [composeCompletion(() => latestProps.current.names)], icons: false }),
   composeHover,
 ]
 

@@ -7,10 +7,10 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { LoadError } from '../../../ui/Page.tsx'
-import { sourceKey } from '../sourceKey.ts'
-import { SideBySide } from './SideBySide.tsx'
+import { sourceKey } from '../sourceCacheKey.ts'
+import { SideBySide } from './SideBySideDiff.tsx'
 import { fileOf } from './sourceEdits.ts'
-import type { StartingSource } from './startingSource.ts'
+import type { StartingSource } from './initialStackSource.ts'
 import classes from './Editor.module.css'
 
 export interface CompareWithRunningProps {

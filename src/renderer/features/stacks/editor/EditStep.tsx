@@ -9,7 +9,7 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../../ui/format.ts'
 import { DriftNotice } from '../DriftNotice.tsx'
-import { AdaptPanel } from './AdaptPanel.tsx'
+import { SwarmAdaptationPanel } from './SwarmAdaptationPanel.tsx'
 import { CodeEditor, MAX_HIGHLIGHT_CHARS, type JumpTarget } from './CodeEditor.tsx'
 import { CompareWithRunning } from './CompareWithRunning.tsx'
 import { FilesPanel } from './FilesPanel.tsx'
@@ -17,7 +17,7 @@ import { findNextProblem, sortProblems } from './problemOrder.ts'
 import { ProblemsPanel } from './ProblemsPanel.tsx'
 import { fileOf, withText } from './sourceEdits.ts'
 import { isDirty, type StackDraft } from './stackDraft.ts'
-import type { StartingSource } from './startingSource.ts'
+import type { StartingSource } from './initialStackSource.ts'
 import { useKnownNames } from './useKnownNames.ts'
 import { useStackCheck } from './useStackCheck.ts'
 import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
@@ -38,7 +38,7 @@ export interface EditStepProps {
 }
 
 export function EditStep(props: EditStepProps) {
-  const roleBlock = useRoleBlock()
+  const roleDisabledReason = useRoleBlock()
   const allowedStacks = useStackScope()
   const { connectionId, stack, draft, starting, jump, onJump, onDraft, onDiscard, onPlan } = props
   const { source } = draft
@@ -60,9 +60,9 @@ export function EditStep(props: EditStepProps) {
   const path = file?.path ?? ''
   const problems = sortProblems(check?.problems ?? [], source)
   const nameError = validateName(stack ?? draft.name, allowedStacks)
-  const show = (place: ComposeLocation) =>
+  const showLocation = (place: ComposeLocation) =>
     onJump({ file: place.file, line: place.line, column: place.column })
-  const change = (next: StackSource, open?: string) => {
+  const updateSource = (next: StackSource, open?: string) => {
     onDraft({ ...draft, source: next })
     if (open !== undefined) setSelectedPath(open)
   }
@@ -72,7 +72,7 @@ export function EditStep(props: EditStepProps) {
   }
   const goToNext = (line: number, column: number, back: boolean) => {
     const next = findNextProblem(problems, source, { file: path, line, column }, back)
-    if (next?.place !== null && next?.place !== undefined) show(next.place)
+    if (next?.place !== null && next?.place !== undefined) showLocation(next.place)
   }
   return (
     <>
@@ -118,7 +118,9 @@ export function EditStep(props: EditStepProps) {
               Adapt
             </Button>
             <DiscardMenu isNew={stack === null} isDraft={isDirty(draft)} onDiscard={onDiscard} />
-            <DisabledReason reason={roleBlock ?? (isNameTouched || stack !== null ? nameError : null)}>
+            <DisabledReason
+              reason={roleDisabledReason ?? (isNameTouched || stack !== null ? nameError : null)}
+            >
               <Button leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />} onClick={plan}>
                 Plan
               </Button>
@@ -141,7 +143,7 @@ export function EditStep(props: EditStepProps) {
             size="xs"
             variant="default"
             onClick={() => {
-              change(sourceBeforeAdapt)
+              updateSource(sourceBeforeAdapt)
               setSourceBeforeAdapt(null)
             }}
           >
@@ -166,10 +168,10 @@ export function EditStep(props: EditStepProps) {
             problems={problems}
             missing={check?.missingFiles ?? []}
             onOpen={setSelectedPath}
-            onChange={change}
+            onChange={updateSource}
           />
-          <ProfilesPanel source={source} profiles={check?.profiles ?? []} onChange={change} />
-          <VariablesPanel source={source} variables={check?.variables ?? []} onChange={change} />
+          <ProfilesPanel source={source} profiles={check?.profiles ?? []} onChange={updateSource} />
+          <VariablesPanel source={source} variables={check?.variables ?? []} onChange={updateSource} />
         </div>
         <div className={classes.center}>
           <div className={classes.code}>
@@ -189,7 +191,7 @@ export function EditStep(props: EditStepProps) {
               <CodeEditor
                 path={path}
                 text={file.text}
-                onChange={(at, text) => onDraft({ ...draft, source: withText(source, at, text) })}
+                onChange={(filePath, text) => onDraft({ ...draft, source: withText(source, filePath, text) })}
                 onPlan={plan}
                 onNextProblem={goToNext}
                 problems={problems}
@@ -215,18 +217,18 @@ export function EditStep(props: EditStepProps) {
               <ErrorNotice title="The files could not be checked." error={error} />
             </div>
           )}
-          <ProblemsPanel problems={problems} isCurrent={isCurrent && error === null} onShow={show} />
+          <ProblemsPanel problems={problems} isCurrent={isCurrent && error === null} onShow={showLocation} />
         </div>
         {isAdapting && (
-          <AdaptPanel
+          <SwarmAdaptationPanel
             stack={nameError === null ? (stack ?? draft.name.trim()) : 'stack'}
             source={source}
             onApply={(adapted) => {
               setSourceBeforeAdapt(source)
-              change(adapted)
+              updateSource(adapted)
               setAdapting(false)
             }}
-            onShow={show}
+            onShow={showLocation}
             onClose={() => setAdapting(false)}
           />
         )}

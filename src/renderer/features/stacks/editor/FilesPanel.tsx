@@ -144,7 +144,7 @@ interface FileMenuProps {
 
 function FileMenu({ source, path, onChange }: FileMenuProps) {
   const order = source.compose.indexOf(path)
-  const without = withoutFile(source, path)
+  const sourceWithoutFile = withoutFile(source, path)
   const rename = () =>
     openDialog(`Rename ${path}`, (control) => (
       <PathForm
@@ -175,9 +175,9 @@ function FileMenu({ source, path, onChange }: FileMenuProps) {
         )}
         <Menu.Item
           color="red"
-          disabled={without === null}
+          disabled={sourceWithoutFile === null}
           onClick={() => {
-            if (without !== null) onChange(without, without.compose[0])
+            if (sourceWithoutFile !== null) onChange(sourceWithoutFile, sourceWithoutFile.compose[0])
           }}
         >
           Remove from the stack

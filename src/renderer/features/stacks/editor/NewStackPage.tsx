@@ -14,12 +14,12 @@ import { templatesQuery } from '../../../api/queries.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { useFormState, type Send, type FormState } from '../../../ui/form/useFormState.ts'
+import { useFormState, type SubmitHandler, type FormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import { GitFields } from '../../../ui/GitFields.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { PathInput, usePathChooser } from '../../../ui/PathInput.tsx'
-import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
+import { GitCredentialsForm } from '../../apps/GitCredentialsForm.tsx'
 import { templateKey } from '../templates/templateForm.ts'
 import {
   selectionFromFiles,
@@ -242,7 +242,7 @@ export function RepositoryForm(props: RepositoryFormProps) {
         form.set({ path })
         form.submit(read)
       }}
-      login={<RepositoryLogin url={form.values.url} onSaved={() => form.submit(read)} />}
+      login={<GitCredentialsForm url={form.values.url} onSaved={() => form.submit(read)} />}
     >
       {children}
       <GitFields value={form.values} onChange={form.set} />
@@ -269,7 +269,7 @@ interface SourcePanelProps<Values, Data> {
   readonly title: string
   readonly submitLabel: string
   readonly form: FormState<Values, Data>
-  readonly onSubmit: Send<Data>
+  readonly onSubmit: SubmitHandler<Data>
   /** The credentials form, shown if the repository is private. */
   readonly login?: ReactNode
   /** Called when the user picks one of the Compose files that the error suggests. */

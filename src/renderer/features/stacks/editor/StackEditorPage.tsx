@@ -8,12 +8,12 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/cluster.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
-import { useGitOrigin } from '../FollowBranch.tsx'
+import { useGitOrigin } from '../GitAutoDeployControls.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
 import { draftKey, isDeployed, isDirty } from './stackDraft.ts'
-import { StackWorkbench } from './StackWorkbench.tsx'
+import { StackEditorSteps } from './StackEditorSteps.tsx'
 import { createDraft, useDraft } from './useDraft.tsx'
-import { startingSourceQuery } from './startingSource.ts'
+import { startingSourceQuery } from './initialStackSource.ts'
 import classes from './Editor.module.css'
 
 export function StackEditorPage() {
@@ -40,7 +40,7 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
     )
   }
   return (
-    <StackWorkbench
+    <StackEditorSteps
       connectionId={connectionId}
       stack={null}
       draft={draft}
@@ -62,8 +62,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const navigate = useNavigate()
   const key = draftKey(connectionId, stack)
   const { draft, setDraft, discard } = useDraft(key)
-  const starting = startingSourceQuery(client, connectionId, stack)
-  const sourceQuery = useQuery(starting)
+  const sourceQueryOptions = startingSourceQuery(client, connectionId, stack)
+  const sourceQuery = useQuery(sourceQueryOptions)
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
@@ -73,7 +73,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   useEffect(() => {
     if (!isDraftDeployed) return
     setDraft(null)
-    void queryClient.resetQueries({ queryKey: starting.queryKey })
+    void queryClient.resetQueries({ queryKey: sourceQueryOptions.queryKey })
   })
   // Memoized because a new object would validate the files and compute the plan again.
   const initialDraft = useMemo(
@@ -82,7 +82,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   )
   const currentDraft = isDraftDeployed ? null : (draft ?? initialDraft)
   const wantsNewest = search.get('files') === 'newest'
-  const newest = useQuery({
+  const latestFilesQuery = useQuery({
     queryKey: ['c', connectionId, 'newestFiles', stack],
     queryFn: ({ signal }) => client.stacks.newestFiles({ connectionId, stack }, { signal }),
     enabled: wantsNewest,
@@ -99,15 +99,16 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     setSearch(search, { replace: true })
   }
   useEffect(() => {
-    if (wantsNewest && newest.data !== undefined) replaceFiles(newest.data.source)
+    if (wantsNewest && latestFilesQuery.data !== undefined) replaceFiles(latestFilesQuery.data.source)
     // Run once per response.
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [newest.data])
+  }, [latestFilesQuery.data])
   const gitOrigin = useGitOrigin(connectionId, stack)
   const wantsSource = search.get('files') === 'source' && gitOrigin !== null
-  const activeQuery = wantsNewest ? newest : sourceQuery
+  const activeQuery = wantsNewest ? latestFilesQuery : sourceQuery
   if (currentDraft === null || wantsNewest || wantsSource) {
-    const offersSource = gitOrigin !== null && (wantsSource || (wantsNewest && newest.error !== null))
+    const offersSource =
+      gitOrigin !== null && (wantsSource || (wantsNewest && latestFilesQuery.error !== null))
     return (
       <DetailPage
         head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
@@ -138,7 +139,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     )
   }
   return (
-    <StackWorkbench
+    <StackEditorSteps
       connectionId={connectionId}
       stack={stack}
       draft={currentDraft}

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { noNames, getCompletions } from './composeAssist.ts'
+import { noNames, getCompletions } from './composeLanguageSupport.ts'
 import { getExternalDeclaration } from './clusterCompletions.ts'
 import { emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
 

@@ -64,18 +64,18 @@ const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
 
 /** Lists the constraints that match any node, with the number of matching nodes. */
 function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
-  const found = new Map<string, number>([
+  const nodeCounts = new Map<string, number>([
     ['node.role == manager', 0],
     ['node.role == worker', 0],
   ])
-  const add = (text: string): unknown => found.set(text, (found.get(text) ?? 0) + 1)
+  const add = (text: string): unknown => nodeCounts.set(text, (nodeCounts.get(text) ?? 0) + 1)
   for (const node of nodes) {
     for (const [name, value] of Object.entries(node.labels)) add(`node.labels.${name} == ${value}`)
     add(`node.hostname == ${node.hostname}`)
     add(`node.platform.os == ${node.os}`)
     add(`node.platform.arch == ${node.architecture}`)
   }
-  return [...found].map(([label, count]) => ({
+  return [...nodeCounts].map(([label, count]) => ({
     label,
     type: 'enum',
     boost: 1,
@@ -145,10 +145,10 @@ export function getExternalDeclaration(text: string, section: string, name: stri
     return { from, insert: value.items.length === 0 ? `${insert} ` : `${insert},` }
   }
   const first = isMap(value) ? value.items[0]?.key : undefined
-  const at = isScalar(first) ? first.range?.[0] : undefined
-  if (at !== undefined) {
-    const indent = text.slice(text.lastIndexOf('\n', at - 1) + 1, at)
-    return { from: at, insert: `${formatEntry(indent)}${newline}${indent}` }
+  const firstKeyOffset = isScalar(first) ? first.range?.[0] : undefined
+  if (firstKeyOffset !== undefined) {
+    const indent = text.slice(text.lastIndexOf('\n', firstKeyOffset - 1) + 1, firstKeyOffset)
+    return { from: firstKeyOffset, insert: `${formatEntry(indent)}${newline}${indent}` }
   }
   if (!isScalar(value) || (value.source ?? '') !== '') return null
   const line = /.*/.exec(text.slice(isScalar(key) ? key.range?.[1] : 0))?.[0] ?? ''

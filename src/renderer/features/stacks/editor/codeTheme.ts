@@ -3,7 +3,7 @@ import { HighlightStyle, syntaxHighlighting } from '@codemirror/language'
 import type { Extension } from '@codemirror/state'
 import { EditorView } from '@codemirror/view'
 import { tags } from '@lezer/highlight'
-import { role } from '../../../theme/roles.ts'
+import { role } from '../../../theme/colorRoles.ts'
 
 const mono = "'JetBrains Mono Variable', ui-monospace, monospace"
 

@@ -36,10 +36,10 @@ export function findNextProblem(
   problems: readonly ComposeProblem[],
   source: StackSource,
   from: { readonly file: string; readonly line: number; readonly column: number },
-  back: boolean,
+  backward: boolean,
 ): ComposeProblem | null {
   const positioned = problems.filter((each) => each.place !== null).sort(byPosition(source))
-  const here: ComposeProblem = {
+  const cursorPosition: ComposeProblem = {
     severity: 'note',
     code: '',
     message: '',
@@ -48,10 +48,10 @@ export function findNextProblem(
     place: { ...from, endLine: from.line, endColumn: from.column },
   }
   const compare = byPosition(source)
-  const following = back
-    ? positioned.filter((each) => compare(each, here) < 0).at(-1)
-    : positioned.find((each) => compare(each, here) > 0)
-  return following ?? (back ? positioned.at(-1) : positioned[0]) ?? null
+  const nextProblem = backward
+    ? positioned.filter((each) => compare(each, cursorPosition) < 0).at(-1)
+    : positioned.find((each) => compare(each, cursorPosition) > 0)
+  return nextProblem ?? (backward ? positioned.at(-1) : positioned[0]) ?? null
 }
 
 /** For example, `2 errors, 1 warning`. */

@@ -28,9 +28,9 @@ export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly
       'input.invalid',
       `You selected ${chosen.length} files. A stack can have at most ${MAX_FILES}.`,
     )
-  const large = chosen.find(({ file }) => file.size > MAX_FILE_BYTES)
-  if (large !== undefined)
-    throw new AppError('input.invalid', `${large.path} is larger than 5 MiB.`, {
+  const oversizedFile = chosen.find(({ file }) => file.size > MAX_FILE_BYTES)
+  if (oversizedFile !== undefined)
+    throw new AppError('input.invalid', `${oversizedFile.path} is larger than 5 MiB.`, {
       hint: 'Leave this file out, or select only the Compose files.',
     })
   if (chosen.reduce((sum, { file }) => sum + file.size, 0) > MAX_TOTAL_BYTES)
@@ -73,19 +73,19 @@ const standardComposeNames = [
 export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
   const depth = (path: string): number => path.split('/').length
   const byDepth = [...files].sort((a, b) => depth(a.path) - depth(b.path) || a.path.localeCompare(b.path))
-  const named = standardComposeNames
+  const standardFile = standardComposeNames
     .flatMap((name) => byDepth.find((file) => baseName(file.path) === name) ?? [])
     .sort((a, b) => depth(a.path) - depth(b.path))[0]
-  const main = named ?? byDepth.find((file) => isYaml(file.path))
+  const main = standardFile ?? byDepth.find((file) => isYaml(file.path))
   if (main === undefined) return null
   const root = main.path.slice(0, main.path.length - baseName(main.path).length)
-  const below = files
+  const stackFiles = files
     .filter((file) => file.path.startsWith(root))
     .map((file) => ({ ...file, path: file.path.slice(root.length) }))
   const name = baseName(main.path)
   const override = name.replace(/(\.ya?ml)$/i, '.override$1')
-  const compose = below.some((file) => file.path === override) ? [name, override] : [name]
-  return { files: below, compose, env: {}, profiles: [] }
+  const compose = stackFiles.some((file) => file.path === override) ? [name, override] : [name]
+  return { files: stackFiles, compose, env: {}, profiles: [] }
 }
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
@@ -98,7 +98,7 @@ export function selectionFromFiles(list: Iterable<File>): Selection {
   })
   return {
     files: all
-      .filter(({ names }) => !names.some((name) => skipped.test(name)))
+      .filter(({ names }) => !names.some((name) => IGNORED_FOLDER_PATTERN.test(name)))
       .map(({ file, names }) => ({ file, path: names.join('/') })),
     folderName: all[0]?.folderName ?? '',
   }
@@ -108,18 +108,18 @@ export function selectionFromFiles(list: Iterable<File>): Selection {
 export async function selectionFromDrop(data: DataTransfer): Promise<Selection> {
   const entries = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   if (entries.length === 0) return selectionFromFiles(data.files)
-  const [only] = entries
+  const [firstEntry] = entries
   // A single dropped folder is the stack's root, so its name is not part of the paths.
-  const folder = entries.length === 1 && only?.isDirectory === true ? only : null
-  const inside = folder === null ? entries : await childrenOf(folder)
-  const found = await Promise.all(inside.map((entry) => filesUnder(entry, '')))
+  const folder = entries.length === 1 && firstEntry?.isDirectory === true ? firstEntry : null
+  const rootEntries = folder === null ? entries : await childrenOf(folder)
+  const found = await Promise.all(rootEntries.map((entry) => filesUnder(entry, '')))
   return { files: found.flat(), folderName: folder?.name ?? '' }
 }
 
-const skipped = /^(\.git|node_modules)$/
+const IGNORED_FOLDER_PATTERN = /^(\.git|node_modules)$/
 
 async function filesUnder(entry: FileSystemEntry, folder: string): Promise<readonly ChosenFile[]> {
-  if (skipped.test(entry.name)) return []
+  if (IGNORED_FOLDER_PATTERN.test(entry.name)) return []
   const path = `${folder}${entry.name}`
   if (isFile(entry)) {
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject))

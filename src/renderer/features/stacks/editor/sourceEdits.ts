@@ -1,5 +1,5 @@
 // Immutable edits to a stack's source: files, merge order, variables and profiles.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
 export const emptyFile = `services:

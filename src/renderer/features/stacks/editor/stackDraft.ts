@@ -89,9 +89,9 @@ const fingerprints = new WeakMap<StackSource, string>()
 
 /** Cached, because sources are immutable and this runs on every render. */
 export function fingerprint(source: StackSource): string {
-  const known = fingerprints.get(source) ?? hashOf(source)
-  fingerprints.set(source, known)
-  return known
+  const hash = fingerprints.get(source) ?? hashOf(source)
+  fingerprints.set(source, hash)
+  return hash
 }
 
 function hashOf(source: StackSource): string {
@@ -133,14 +133,16 @@ export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])
   const safeVariables = Object.entries(source.env).filter(([name, value]) => !isSensitive(name, value))
   // Record the removed variables, so that they do not silently fall back to their values from the last deploy.
-  const lost = Object.keys(source.env).filter((name) => !safeVariables.some(([each]) => each === name))
+  const removedVariables = Object.keys(source.env).filter(
+    (name) => !safeVariables.some(([each]) => each === name),
+  )
   return {
     ...source,
     files: files.length === 0 ? source.files.filter((file) => isCompose(source, file.path)) : files,
     env: Object.fromEntries(safeVariables),
     ...(source.variablesOf === undefined
       ? {}
-      : { withoutVariables: [...(source.withoutVariables ?? []), ...lost] }),
+      : { withoutVariables: [...(source.withoutVariables ?? []), ...removedVariables] }),
   }
 }
 

@@ -6,7 +6,7 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../../api/queries.ts'
 import { shareProfilesQuery } from '../../storage/shareQueries.ts'
-import type { KnownNames } from './composeAssist.ts'
+import type { KnownNames } from './composeLanguageSupport.ts'
 import { useStacksBlock } from '../../people/useStackScope.ts'
 
 export function useKnownNames(check: StackCheck | null): KnownNames {
@@ -16,7 +16,7 @@ export function useKnownNames(check: StackCheck | null): KnownNames {
   const services = useClusterSelect((state) => state.services)
   const nodes = useClusterSelect((state) => state.nodes)
   const shares = useQuery({ ...shareProfilesQuery(client), enabled: useStacksBlock() === null }).data
-  const { data: others } = useQuery(objectNamesQuery(client, connectionId))
+  const { data: objectNames } = useQuery(objectNamesQuery(client, connectionId))
   const { data: volumes } = useQuery(volumeNamesQuery(client, connectionId))
   return useMemo(
     () => ({
@@ -29,15 +29,15 @@ export function useKnownNames(check: StackCheck | null): KnownNames {
       profiles: check?.profiles ?? [],
       live: {
         networks: networks.filter((each) => each.scope === 'swarm').map((each) => each.name),
-        secrets: others?.secrets ?? [],
-        configs: others?.configs ?? [],
+        secrets: objectNames?.secrets ?? [],
+        configs: objectNames?.configs ?? [],
         volumes: volumes ?? [],
         images: imagesOf(services.map(({ image }) => image)),
         nodes,
         shares: shares ?? [],
       },
     }),
-    [check, networks, others, volumes, services, nodes, shares],
+    [check, networks, objectNames, volumes, services, nodes, shares],
   )
 }
 

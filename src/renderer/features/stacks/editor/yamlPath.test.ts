@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { noNames, getCompletions } from './composeAssist.ts'
+import { noNames, getCompletions } from './composeLanguageSupport.ts'
 import { emptyLiveNames } from './clusterCompletions.ts'
 import { getChildIndent, findKeyAt, getYamlPosition } from './yamlPath.ts'
 

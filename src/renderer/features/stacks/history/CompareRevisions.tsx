@@ -9,14 +9,14 @@ import { LoadError } from '../../../ui/Page.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
-import { revisionQuery } from '../editor/startingSource.ts'
+import { revisionQuery } from '../editor/initialStackSource.ts'
 import { FieldDiff } from '../plan/FieldDiff.tsx'
 import { kindHeadings, nameInFile } from '../plan/planLabels.ts'
 import { PlanComparison } from './PlanComparison.tsx'
 import classes from './History.module.css'
 
 // Lazy-loaded to keep the code editor out of the stack page's bundle.
-const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySide.tsx')).SideBySide }))
+const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySideDiff.tsx')).SideBySide }))
 
 export interface RevisionPair {
   readonly left: string

@@ -17,16 +17,16 @@ export interface FieldDiffProps {
 
 export function FieldDiff({ item, headings = ['Now', 'After'] }: FieldDiffProps) {
   const [showUnchanged, setShowUnchanged] = useState(false)
-  const changed = changedFields(item)
-  const unchanged = item.fields.filter((field) => field.now === field.after)
-  const shown = showUnchanged ? [...changed, ...unchanged] : changed
-  if (shown.length === 0 && unchanged.length === 0) return null
+  const modifiedFields = changedFields(item)
+  const unchangedFields = item.fields.filter((field) => field.now === field.after)
+  const visibleFields = showUnchanged ? [...modifiedFields, ...unchangedFields] : modifiedFields
+  if (visibleFields.length === 0 && unchangedFields.length === 0) return null
   return (
     <>
-      {shown.length > 0 && (
+      {visibleFields.length > 0 && (
         <div className={classes.fieldsScroll}>
           <SimpleTable
-            rows={shown.map((field) => ({ field, kind: classifyChange(field), ...diffField(field) }))}
+            rows={visibleFields.map((field) => ({ field, kind: classifyChange(field), ...diffField(field) }))}
             rowId={({ field }) => field.name}
             overflow="break"
             alignTop
@@ -72,12 +72,12 @@ export function FieldDiff({ item, headings = ['Now', 'After'] }: FieldDiffProps)
           />
         </div>
       )}
-      {unchanged.length > 0 && (
+      {unchangedFields.length > 0 && (
         <div className={classes.more}>
           <Button variant="subtle" size="xs" onClick={() => setShowUnchanged(!showUnchanged)}>
             {showUnchanged
               ? 'Hide unchanged fields'
-              : `Show ${formatPlural(unchanged.length, 'unchanged field')}`}
+              : `Show ${formatPlural(unchangedFields.length, 'unchanged field')}`}
           </Button>
         </div>
       )}
@@ -101,9 +101,9 @@ interface DiffSides {
 
 function diffField({ now, after }: PlanField): DiffSides {
   if (now === null || after === null || now === after) {
-    const whole = (text: string | null) =>
+    const toSingleSegment = (text: string | null) =>
       text === null ? null : [{ text: shortDigest(text), changed: now !== after }]
-    return { now: whole(now), after: whole(after) }
+    return { now: toSingleSegment(now), after: toSingleSegment(after) }
   }
   return diffWords(shortDigest(now), shortDigest(after))
 }

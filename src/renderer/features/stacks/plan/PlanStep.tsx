@@ -24,9 +24,9 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
-import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
-import { FollowBranchCheckbox, isBranch, useFollowBranch } from '../FollowBranch.tsx'
-import { sourceKey } from '../sourceKey.ts'
+import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
+import { FollowBranchCheckbox, isBranch, useFollowBranch } from '../GitAutoDeployControls.tsx'
+import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
 import { PlanBody } from './PlanBody.tsx'
 import { PlanFindings } from './PlanFindings.tsx'
@@ -63,24 +63,24 @@ export function PlanStep(props: PlanStepProps) {
   )
   const { plan, isCurrent, error, refetch } = usePlan(connectionId, stack, planned, choices)
   const follow = useFollowBranch(connectionId, stack)
-  const [follows, setFollows] = useState(false)
+  const [shouldFollowBranch, setShouldFollowBranch] = useState(false)
   const git = 'source' in planned ? planned.source.git : undefined
-  const mayFollow = git !== undefined && isBranch(git) && follow.rule?.on !== true
+  const canFollowBranch = git !== undefined && isBranch(git) && follow.rule?.on !== true
   const run = useRunActions(connectionId, ([operation]) => {
     if (operation === undefined) return
-    if (mayFollow && follows) follow.set(true)
+    if (canFollowBranch && shouldFollowBranch) follow.set(true)
     onAccepted(operation)
   })
   const files =
     onSource !== undefined && 'source' in planned ? { source: planned.source, onChange: onSource } : undefined
   const consent = useDataConsent(plan?.dataRisks, run.error)
-  const deployError = unlessDataRisk(run.error)
+  const deployError = omitDataRiskError(run.error)
   const blocked = useBlocked()
   const planAgain = () => {
     run.reset()
     refetch()
   }
-  const reason =
+  const disabledReason =
     blocked ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
     (consent.isMissing ? 'Confirm that the services continue without their current data' : null)
@@ -123,7 +123,9 @@ export function PlanStep(props: PlanStepProps) {
           <div className={classes.command}>
             <CommandLine commands={plan?.commands ?? []} />
           </div>
-          {mayFollow && <FollowBranchCheckbox checked={follows} onChange={setFollows} />}
+          {canFollowBranch && (
+            <FollowBranchCheckbox checked={shouldFollowBranch} onChange={setShouldFollowBranch} />
+          )}
           <Checkbox
             label="Prune services not in the file"
             checked={choices.prune ?? plan?.prune ?? false}
@@ -142,11 +144,11 @@ export function PlanStep(props: PlanStepProps) {
           <Button variant="default" size="md" onClick={onCancel}>
             Cancel
           </Button>
-          <DisabledReason reason={reason}>
+          <DisabledReason reason={disabledReason}>
             <Button
               size="md"
               loading={run.busy}
-              disabled={reason === null && (plan === null || !isCurrent || error !== null)}
+              disabled={disabledReason === null && (plan === null || !isCurrent || error !== null)}
               onClick={() => {
                 if (plan === null) return
                 run.run([

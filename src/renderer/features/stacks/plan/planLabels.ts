@@ -76,14 +76,14 @@ export function summarizePlan(plan: StackPlan): string {
 
 /** Returns null if nothing changes. */
 function describeChanges(plan: StackPlan): string | null {
-  const active = plan.items.filter((item) => item.verb !== 'leave')
-  if (active.length === 0) return null
-  const services = active.filter((item) => item.kind === 'service')
+  const changedItems = plan.items.filter((item) => item.verb !== 'leave')
+  if (changedItems.length === 0) return null
+  const services = changedItems.filter((item) => item.kind === 'service')
   const clauses = [
     describeServiceUpdates(services),
     describeNewServices(services),
-    ...kindHeadings.flatMap(([kind]) => (kind === 'service' ? [] : describeOtherChanges(active, kind))),
-    describeRemovals(active),
+    ...kindHeadings.flatMap(([kind]) => (kind === 'service' ? [] : describeOtherChanges(changedItems, kind))),
+    describeRemovals(changedItems),
   ].filter((clause) => clause !== '')
   const text = clauses.join('; ')
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`
@@ -94,33 +94,38 @@ const sumOfTasks = (items: readonly PlanItem[]): number => items.reduce((sum, it
 function describeServiceUpdates(services: readonly PlanItem[]): string {
   const updated = services.filter((item) => item.verb === 'update' || item.verb === 'replace')
   if (updated.length === 0) return ''
-  const restarted = sumOfTasks(updated.filter((item) => item.restarts))
+  const restartedTaskCount = sumOfTasks(updated.filter((item) => item.restarts))
   const restarts =
-    restarted === 0 ? 'no task restarts' : `${formatPlural(restarted, 'task')} ${verb(restarted, 'restart')}`
+    restartedTaskCount === 0
+      ? 'no task restarts'
+      : `${formatPlural(restartedTaskCount, 'task')} ${verb(restartedTaskCount, 'restart')}`
   return `${formatPlural(updated.length, 'service')} ${verb(updated.length, 'change')}, ${restarts}`
 }
 
 function describeNewServices(services: readonly PlanItem[]): string {
   const created = services.filter((item) => item.verb === 'create')
   if (created.length === 0) return ''
-  const started = sumOfTasks(created)
-  const starts = started === 0 ? '' : `, ${formatPlural(started, 'task')} ${verb(started, 'start')}`
+  const startedTaskCount = sumOfTasks(created)
+  const starts =
+    startedTaskCount === 0
+      ? ''
+      : `, ${formatPlural(startedTaskCount, 'task')} ${verb(startedTaskCount, 'start')}`
   return `${formatPlural(created.length, 'service')} ${created.length === 1 ? 'is' : 'are'} created${starts}`
 }
 
-const passives = { create: 'created', update: 'changed', replace: 'replaced' } as const
+const pastParticiples = { create: 'created', update: 'changed', replace: 'replaced' } as const
 
-function describeOtherChanges(active: readonly PlanItem[], kind: PlanItem['kind']): readonly string[] {
+function describeOtherChanges(changedItems: readonly PlanItem[], kind: PlanItem['kind']): readonly string[] {
   return (['create', 'update', 'replace'] as const).flatMap((verbOf) => {
-    const count = active.filter((item) => item.kind === kind && item.verb === verbOf).length
+    const count = changedItems.filter((item) => item.kind === kind && item.verb === verbOf).length
     return count === 0
       ? []
-      : [`${formatPlural(count, kind)} ${count === 1 ? 'is' : 'are'} ${passives[verbOf]}`]
+      : [`${formatPlural(count, kind)} ${count === 1 ? 'is' : 'are'} ${pastParticiples[verbOf]}`]
   })
 }
 
-function describeRemovals(active: readonly PlanItem[]): string {
-  const removed = active.filter((item) => item.verb === 'remove')
+function describeRemovals(changedItems: readonly PlanItem[]): string {
+  const removed = changedItems.filter((item) => item.verb === 'remove')
   if (removed.length === 0) return 'nothing is removed'
   const phrases = kindHeadings.flatMap(([kind]) => {
     const count = removed.filter((item) => item.kind === kind).length
@@ -154,17 +159,17 @@ export function formatItemSummary(item: PlanItem): string {
 
 /** For example, `differs on node4` or `on 2 nodes`. */
 function formatVolumeSummary({ volume }: PlanItem): string {
-  const on = (state: 'there' | 'differs'): readonly string[] =>
+  const getHostnames = (state: 'there' | 'differs'): readonly string[] =>
     volume?.nodes.flatMap((node) => (node.state === state ? [node.hostname] : [])) ?? []
-  const differ = on('differs')
-  if (differ.length > 0)
-    return `differs on ${differ.length === 1 ? differ.join('') : `${differ.length} nodes`}`
-  const present = on('there')
-  return present.length === 0
+  const differingNodes = getHostnames('differs')
+  if (differingNodes.length > 0)
+    return `differs on ${differingNodes.length === 1 ? differingNodes.join('') : `${differingNodes.length} nodes`}`
+  const matchingNodes = getHostnames('there')
+  return matchingNodes.length === 0
     ? ''
-    : present.length === 1
-      ? `on ${present.join('')}`
-      : `on ${present.length} nodes`
+    : matchingNodes.length === 1
+      ? `on ${matchingNodes.join('')}`
+      : `on ${matchingNodes.length} nodes`
 }
 
 /** Shown next to an item's title, such as `7 of 41 fields change; its 6 tasks restart`. */

@@ -41,10 +41,11 @@ function diffByPrefixAndSuffix(a: readonly string[], b: readonly string[]): Word
 function longestCommon(a: readonly string[], b: readonly string[]): readonly (readonly [number, number])[] {
   const width = b.length + 1
   const lengths = new Uint16Array((a.length + 1) * width)
-  const at = (i: number, j: number): number => lengths[i * width + j] ?? 0
+  const lengthAt = (i: number, j: number): number => lengths[i * width + j] ?? 0
   for (let i = a.length - 1; i >= 0; i -= 1)
     for (let j = b.length - 1; j >= 0; j -= 1)
-      lengths[i * width + j] = a[i] === b[j] ? at(i + 1, j + 1) + 1 : Math.max(at(i + 1, j), at(i, j + 1))
+      lengths[i * width + j] =
+        a[i] === b[j] ? lengthAt(i + 1, j + 1) + 1 : Math.max(lengthAt(i + 1, j), lengthAt(i, j + 1))
   const pairs: [number, number][] = []
   let i = 0
   let j = 0
@@ -53,7 +54,7 @@ function longestCommon(a: readonly string[], b: readonly string[]): readonly (re
       pairs.push([i, j])
       i += 1
       j += 1
-    } else if (at(i + 1, j) >= at(i, j + 1)) i += 1
+    } else if (lengthAt(i + 1, j) >= lengthAt(i, j + 1)) i += 1
     else j += 1
   }
   return pairs
@@ -63,13 +64,13 @@ function toSegments(
   tokens: readonly string[],
   isUnchanged: (index: number) => boolean,
 ): readonly DiffSegment[] {
-  const found: DiffSegment[] = []
+  const segments: DiffSegment[] = []
   for (const [index, text] of tokens.entries()) {
     const changed = !isUnchanged(index)
-    const last = found.at(-1)
+    const last = segments.at(-1)
     if (last !== undefined && last.changed === changed)
-      found[found.length - 1] = { text: last.text + text, changed }
-    else found.push({ text, changed })
+      segments[segments.length - 1] = { text: last.text + text, changed }
+    else segments.push({ text, changed })
   }
-  return found
+  return segments
 }

@@ -14,7 +14,7 @@ import { GitFields } from '../../../ui/GitFields.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
-import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
+import { GitCredentialsForm } from '../../apps/GitCredentialsForm.tsx'
 import { notifyError } from '../../connections/notifyError.ts'
 import classes from './Templates.module.css'
 
@@ -64,7 +64,7 @@ function CatalogsDialog() {
         <GitFields value={form.values} onChange={form.set} />
         {error !== null && <ErrorNotice error={error} />}
         {error?.code === 'git.loginNeeded' && (
-          <RepositoryLogin url={form.values.url} onSaved={() => form.submit(add)} />
+          <GitCredentialsForm url={form.values.url} onSaved={() => form.submit(add)} />
         )}
         <div className={classes.end}>
           <DisabledReason

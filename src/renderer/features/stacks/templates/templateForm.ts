@@ -45,11 +45,11 @@ const portsOf = (services: TemplateTarget['services']): Set<number | null> =>
 
 export function createDefaultForm(template: TemplateEntry, target: TemplateTarget): TemplateForm {
   const { services } = target
-  const taken = portsOf(services)
+  const usedPorts = portsOf(services)
   const free = (from: number): number => {
     let port = from
-    while (taken.has(port)) port += 1
-    taken.add(port)
+    while (usedPorts.has(port)) port += 1
+    usedPorts.add(port)
     return port
   }
   const stacks = new Set(services.map(({ stack }) => stack))
@@ -82,7 +82,7 @@ export function validateTemplateForm(
   { services }: Pick<TemplateTarget, 'services'>,
 ): Readonly<Record<string, string>> {
   const errors: Record<string, string> = {}
-  const taken = portsOf(services)
+  const usedPorts = portsOf(services)
   const name = stackName.safeParse(form.stack)
   if (!name.success) errors['stack'] = name.error.issues[0]?.message ?? 'Enter a name.'
   else if (services.some(({ stack }) => stack === name.data))
@@ -95,8 +95,8 @@ export function validateTemplateForm(
     const port = Number(input)
     if (!(port >= 1 && port <= 65_535)) return 'Enter a port from 1 to 65535.'
     let free = port
-    while (taken.has(free)) free += 1
-    taken.add(port)
+    while (usedPorts.has(free)) free += 1
+    usedPorts.add(port)
     return free === port ? null : `Port ${port} is in use. ${free} is free.`
   }
   const port = isReachedByPort(template, form) ? portProblem(form.port) : null
@@ -117,11 +117,12 @@ const passwordAlphabet = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456
 
 /** Generates 20 random characters (about 116 bits of entropy), excluding easily confused ones such as O and 0. */
 export function randomPassword(): string {
-  const found: string[] = []
-  while (found.length < 20) {
+  const characters: string[] = []
+  while (characters.length < 20) {
     const [byte = 0] = crypto.getRandomValues(new Uint8Array(1))
     // Reject high bytes to avoid modulo bias.
-    if (byte < passwordAlphabet.length * 4) found.push(passwordAlphabet[byte % passwordAlphabet.length] ?? '')
+    if (byte < passwordAlphabet.length * 4)
+      characters.push(passwordAlphabet[byte % passwordAlphabet.length] ?? '')
   }
-  return found.join('')
+  return characters.join('')
 }

@@ -1,7 +1,7 @@
 // Swarm cannot build images, so `build` is replaced with the name of an image to build and push first.
 // The file keeps its variables, but the reported build settings are interpolated for the Docker API.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
-import { substitute } from '../../load/template.ts'
+import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { expandPath, definitionsOf, type RuleContext } from '../ruleContext.ts'
@@ -21,8 +21,8 @@ import {
 export function recordBuildContext({ node, service, stack }: RuleContext): void {
   if (!hasKey(node, 'build')) return
   const { context } = recordOf(plainOf(valueOf(node, 'build')))
-  const known = stack.buildContexts.get(service ?? '')
-  if (typeof context === 'string' || known === undefined) {
+  const supportedBuildKeys = stack.buildContexts.get(service ?? '')
+  if (typeof context === 'string' || supportedBuildKeys === undefined) {
     const path = expandPath({ stack }, typeof context === 'string' ? context : '.')
     stack.buildContexts.set(service ?? '', toProjectPath({ stack }, path))
   }
@@ -88,10 +88,12 @@ function argList(args: PlainValue = null): readonly PlainValue[] {
 }
 
 /** The `build` keys that Swarmdeck supports. */
-const known = new Set(['context', 'dockerfile', 'dockerfile_inline', 'target', 'args'])
+const supportedBuildKeys = new Set(['context', 'dockerfile', 'dockerfile_inline', 'target', 'args'])
 
 function describeIgnoredKeys(config: PlainValue): string {
-  const others = Object.keys(recordOf(config)).filter((key) => !known.has(key) && !key.startsWith('x-'))
+  const others = Object.keys(recordOf(config)).filter(
+    (key) => !supportedBuildKeys.has(key) && !key.startsWith('x-'),
+  )
   return others.length === 0
     ? ''
     : ` Building in Swarmdeck ignores ${others.join(', ')}. If you need these options, run docker compose build on a computer that has these files, and push the image from there.`

@@ -3,7 +3,7 @@
 import { isMap } from 'yaml'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
-import { splitMount } from './mount.ts'
+import { splitMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 
 const id = 'deploy.placement.data'

@@ -17,7 +17,7 @@ import {
   plainOf,
   ensureMap,
 } from '../yamlNodes.ts'
-import { splitMount, targetOf, resolveMount, type Mount } from './mount.ts'
+import { splitMount, targetOf, resolveMount, type Mount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 import { adaptRelativeBind } from './relativeBind.ts'
 

@@ -19,7 +19,7 @@ import {
   plainScalar,
   dropKey,
 } from '../yamlNodes.ts'
-import { resolveMount, parseMount, targetOf, type Mount } from './mount.ts'
+import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
  * When files are merged, the last mount for a target wins. A relative bind mount may become a config, which

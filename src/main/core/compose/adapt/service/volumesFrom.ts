@@ -2,7 +2,7 @@
 import { isMap, type Node } from 'yaml'
 import { definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '../yamlNodes.ts'
-import { splitMount, targetOf } from './mount.ts'
+import { splitMount, targetOf } from './parseMount.ts'
 
 /** Must run before any service's mounts are adapted, so that the original mounts are copied. */
 export function adaptVolumesFrom(context: RuleContext): void {

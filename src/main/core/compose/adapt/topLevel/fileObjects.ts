@@ -1,7 +1,7 @@
 // Converts inline and variable-based secrets and configs. Stacks support only files and external objects.
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
-import { substitute } from '../../load/template.ts'
+import { substitute } from '../../load/substituteVariables.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { nameFromPath } from '../names.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'

@@ -2,7 +2,7 @@
 import { isMap, isSeq, visit } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
-import { substitute } from '../../load/template.ts'
+import { substitute } from '../../load/substituteVariables.ts'
 import { folderOf, foldersOf, joinPath } from '../relativePaths.ts'
 import type { RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, pairOf, textsOf, valueOf } from '../yamlNodes.ts'

@@ -27,11 +27,11 @@ export function findDropRule(
   const keyOf = ({ rule, place }: DropRule): string => `${JSON.stringify(place)} ${rule}`
   const previousCounts = new Map(before.drops.map((each) => [keyOf(each), each.packets]))
   const candidates = after.drops.flatMap((each) => {
-    const fit = matchesDirection(each.place, dropped.direction) ? scoreRule(each.rule, dropped) : null
-    return fit === null ? [] : [{ ...each, fit }]
+    const score = matchesDirection(each.place, dropped.direction) ? scoreRule(each.rule, dropped) : null
+    return score === null ? [] : [{ ...each, fit: score }]
   })
-  const best = (rules: typeof candidates) => rules.toSorted((one, other) => other.fit - one.fit)[0]
-  const increased = best(
+  const pickBestRule = (rules: typeof candidates) => rules.toSorted((one, other) => other.fit - one.fit)[0]
+  const increased = pickBestRule(
     candidates.filter(
       (each) =>
         each.packets !== null &&
@@ -45,11 +45,15 @@ export function findDropRule(
       isConfirmed: true,
     }
   // No counter increased. Check the rules without counters for the port, or else report only the firewall tool.
-  const uncounted = candidates.filter(({ packets }) => packets === null)
-  const named = best(uncounted.filter(({ fit }) => fit > 0))
-  if (named !== undefined)
-    return { rule: named.rule, place: resolveLocation(named.place, after.frontend), isConfirmed: false }
-  const first = uncounted[0]
+  const rulesWithoutCounters = candidates.filter(({ packets }) => packets === null)
+  const matchingRule = pickBestRule(rulesWithoutCounters.filter(({ fit: score }) => score > 0))
+  if (matchingRule !== undefined)
+    return {
+      rule: matchingRule.rule,
+      place: resolveLocation(matchingRule.place, after.frontend),
+      isConfirmed: false,
+    }
+  const first = rulesWithoutCounters[0]
   if (first === undefined) return null
   const isPolicy = first.rule.startsWith('type ')
   return {

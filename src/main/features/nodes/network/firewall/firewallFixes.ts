@@ -67,7 +67,7 @@ function remedyOf(
   })
   const commands = opened.flatMap((each) => each.commands)
   const peers = [...new Set(opened.flatMap((each) => each.peers))]
-  const keep = getPersistCommands(commands, rules.os)
+  const persistCommands = getPersistCommands(commands, rules.os)
   return {
     id: idOf(blocked, label),
     machineId: at.id,
@@ -75,7 +75,7 @@ function remedyOf(
     commands,
     note: `${direction === 'in' ? 'Opens it to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
     runnable: true,
-    ...(keep === null ? {} : { keep }),
+    ...(persistCommands === null ? {} : { keep: persistCommands }),
   }
 }
 

@@ -3,10 +3,10 @@ import { AppError } from '../../../../../shared/errors.ts'
 import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
 import { consequence } from '../../../../core/actions/consequence.ts'
-import { defineAction } from '../../../../core/actions/define.ts'
+import { defineAction } from '../../../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../../core/actions/steps.ts'
 import { streamOutput } from '../../../../core/actions/streamOutput.ts'
-import type { NodeTools } from '../../tools.ts'
+import type { NodeTools } from '../../nodeTools.ts'
 import {
   isMtuProblem,
   probeOverlay,

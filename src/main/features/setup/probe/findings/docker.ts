@@ -12,7 +12,7 @@ import {
 } from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { liveRestoreFinding } from './liveRestore.ts'
-import { dockerService } from './service.ts'
+import { dockerService } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
 
 export const formatDockerVersion = ({

@@ -3,7 +3,7 @@
 import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 import { rootRemedy, manualRemedy, type RemedyTarget } from './finding.ts'
-import { dockerService } from './service.ts'
+import { dockerService } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
 
 const script = 'curl -fsSL https://get.docker.com | sh'

@@ -1,7 +1,7 @@
 // Detects cloned servers and servers that are listed twice.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
-import { dockerService } from './service.ts'
+import { dockerService } from './dockerServiceCommands.ts'
 
 interface NamedMachine extends RemedyTarget {
   readonly name: string

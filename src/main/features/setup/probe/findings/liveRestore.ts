@@ -1,7 +1,7 @@
 // live-restore keeps containers running while the daemon is down. It is incompatible with swarm mode.
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, manualRemedy, passed, toRemedyTarget, type Inspection } from './finding.ts'
-import { dockerService } from './service.ts'
+import { dockerService } from './dockerServiceCommands.ts'
 
 const file = '/etc/docker/daemon.json'
 

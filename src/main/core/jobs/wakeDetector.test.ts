@@ -1,0 +1,26 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { WakeDetector } from './wakeDetector.ts'
+
+it('reports a clock jump and a return to the network once each', () => {
+  vi.useFakeTimers()
+  let isOnline = true
+  const watch = new WakeDetector(
+    () => isOnline,
+    () => {},
+  )
+  onTestFinished(() => {
+    watch.close()
+    vi.useRealTimers()
+  })
+  const resumed = vi.fn<() => void>()
+  watch.onResume(resumed)
+  isOnline = false
+  vi.advanceTimersByTime(600_000)
+  expect(resumed).toHaveBeenCalledTimes(0)
+  isOnline = true
+  vi.advanceTimersByTime(60_000)
+  expect(resumed).toHaveBeenCalledTimes(1)
+  vi.setSystemTime(Date.now() + 3_600_000)
+  vi.advanceTimersByTime(60_000)
+  expect(resumed).toHaveBeenCalledTimes(2)
+})

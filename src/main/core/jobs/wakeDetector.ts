@@ -1,0 +1,55 @@
+// Detects by polling that the computer woke up or came back online. The browser host gets no OS wake events.
+import type { Log } from '../deps.ts'
+import { startPeriodicJob } from './periodicJob.ts'
+
+const POLL_INTERVAL_MS = 2_000
+/** Timers do not run during sleep, so a longer gap between two polls means that the computer slept. */
+const SLEEP_GAP_MS = 20_000
+
+export class WakeDetector {
+  readonly #isOnline: () => boolean
+  readonly #log: Log
+  readonly #listeners = new Set<() => void>()
+  readonly #stopPolling: () => void
+  #checkedAt = Date.now()
+  #wasOnline: boolean
+
+  constructor(isOnline: () => boolean, log: Log) {
+    this.#isOnline = isOnline
+    this.#log = log
+    this.#wasOnline = isOnline()
+    this.#stopPolling = startPeriodicJob({
+      intervalMs: POLL_INTERVAL_MS,
+      log,
+      failureMessage: 'The wake check failed',
+      run: () => this.check(),
+    })
+  }
+
+  onResume(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Checks for a wake now. Call before comparing wall-clock times, because the poll may not have run yet. */
+  check(): void {
+    const now = Date.now()
+    const isOnline = this.#isOnline()
+    const isResumed = Math.abs(now - this.#checkedAt) > SLEEP_GAP_MS || (isOnline && !this.#wasOnline)
+    this.#checkedAt = now
+    this.#wasOnline = isOnline
+    if (isResumed) this.resume()
+  }
+
+  resume(): void {
+    this.#checkedAt = Date.now()
+    this.#log('info', 'The computer woke up or came back online')
+    // Iterate over a copy, because a listener may add more listeners.
+    for (const listener of Array.from(this.#listeners)) listener()
+  }
+
+  close(): void {
+    this.#stopPolling()
+    this.#listeners.clear()
+  }
+}

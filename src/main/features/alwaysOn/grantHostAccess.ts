@@ -1,0 +1,212 @@
+// Gives the always-on host access to a cluster and its backup destinations: endpoints, host keys and authorized keys.
+import { z } from 'zod'
+import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
+import { parseHostKey, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { BackupLocation } from '../../../shared/model/backupDestination.ts'
+import type { Connection, SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import type { Core } from '../../core/core.ts'
+import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { owners } from '../../core/store/secrets.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import type { RemoteHost } from './remoteHost.ts'
+import type { DestinationMatch } from './matchDestinations.ts'
+import type { StackDeps } from './moveStacks.ts'
+
+export type AccessDeps = Pick<Core, 'linkDeps' | 'openHost' | 'nodeLinks'> &
+  Pick<StackDeps, 'store' | 'clusters'>
+
+/** Appends a key to the user's authorized_keys, unless it is already there. */
+const AUTHORIZE_KEY_SCRIPT = `
+umask 077
+key=$(cat)
+file=~/.ssh/authorized_keys
+mkdir -p ~/.ssh && touch "$file"
+grep -qxF "$key" "$file" && exit 0
+[ -z "$(tail -c 1 "$file")" ] || echo >>"$file"
+printf '%s\\n' "$key" >>"$file"
+`
+const SYNC_TIMEOUT_MS = 15_000
+
+/** Converts a backup location for use on the host, by resolving SSH aliases and dropping local keys. */
+export async function toRemoteLocation(
+  place: BackupLocation,
+  secrets: EndpointSecrets,
+  { linkDeps }: AccessDeps,
+): Promise<BackupLocation> {
+  if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return place
+  const route = await resolveSshRoute(place.endpoint, linkDeps)
+  return { ...place, endpoint: toRemoteEndpoint(place.endpoint, route, secrets) }
+}
+
+/** The host tests the destination before saving it. An SSH destination must already accept the host's key. */
+export async function addDestination(
+  { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
+  remote: RemoteHost,
+  deps: AccessDeps,
+): Promise<void> {
+  const { secrets } = deps.store
+  const owner = owners.destination(name)
+  const passphrase = secrets.get(owners.destinationPassphrase(name)) ?? undefined
+  if (encrypted && passphrase === undefined)
+    throw new AppError('input.invalid', 'Its passphrase is not stored on this computer.')
+  const draft = { name: remoteName, place, passphrase, isNew: true }
+  const overrides =
+    place.kind === 'ssh'
+      ? { place: await toRemoteLocation(place, secrets.forEndpoint(owner, place.endpoint), deps) }
+      : { secretKey: secrets.get(owner) ?? undefined }
+  await withHostKeyTrust(
+    () => remote.client.backups.saveDestination({ ...draft, ...overrides }),
+    remote,
+    deps,
+  )
+}
+
+/** This computer's private keys are never copied, because the host has its own key. */
+export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
+  kind === 'auto' || kind === 'agent' || kind === 'key'
+
+/** Converts an endpoint for use on the host, by resolving SSH aliases and dropping local keys. */
+export function toRemoteEndpoint(
+  endpoint: SshEndpoint,
+  route: readonly RouteHop[],
+  secrets: EndpointSecrets,
+): SshEndpoint {
+  const hops = route.map(({ hop, host, port, index }) => ({
+    ...hop,
+    host,
+    port,
+    auth: usesKeyAuth(hop.auth)
+      ? ({ kind: 'auto' } as const)
+      : hop.auth.kind === 'password'
+        ? ({ kind: 'password', password: secrets.hops[index] ?? null } as const)
+        : hop.auth,
+  }))
+  const target = hops.at(-1) ?? endpoint
+  const { host, port, user, auth, hostKey } = target
+  const sudoPassword = secrets.sudo ?? undefined
+  return { ...endpoint, host, port, user, auth, hostKey, jump: hops.slice(0, -1), sudoPassword }
+}
+
+const unknownKey = z.object({
+  host: z.string(),
+  port: z.number(),
+  gate: z.string().optional(),
+  key: z.string(),
+})
+
+/** Makes the always-on host trust an unknown SSH host key if this computer already trusts it. */
+async function trustIfKnownLocally(
+  error: unknown,
+  remote: RemoteHost,
+  { linkDeps }: AccessDeps,
+): Promise<boolean> {
+  if (!(error instanceof AppError) || error.code !== 'ssh.hostKeyUnknown') return false
+  const { data: at } = unknownKey.safeParse(error.details)
+  if (at === undefined) return false
+  const pinned = linkDeps.pinnedElsewhere?.(at.host, at.port) ?? []
+  const record = await readHostKeyRecord(at, linkDeps, pinned)
+  const key = parseHostKey(Buffer.from(at.key.split(' ')[1] ?? '', 'base64'))
+  if (record.verdict(key).kind !== 'known') return false
+  await remote.client.connections.trustHostKey({ ...at, remember: 'app' })
+  return true
+}
+
+/** If `attempt` fails on an unknown SSH host key that this computer trusts, trusts the key on the host and retries. */
+export async function withHostKeyTrust<T>(
+  attempt: () => Promise<T>,
+  remote: RemoteHost,
+  deps: AccessDeps,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!(await trustIfKnownLocally(error, remote, deps))) throw error
+    }
+  }
+}
+
+/** Trusts the SSH host keys of the other nodes. The user confirms any remaining keys on the host's Nodes page. */
+export async function trustNodes(
+  connectionId: string,
+  remote: RemoteHost,
+  deps: AccessDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const test = () => remote.client.nodes.testLink({ connectionId }, { signal })
+  try {
+    // The host has only just connected, so it may not know the nodes yet.
+    const links = await waitUntil({
+      read: test,
+      isDone: ({ length }) => length > 0,
+      intervalMs: 500,
+      signal,
+      attemptAfterAbort: true,
+    })
+    const failed = links.flatMap(({ state }) => (state.state === 'failed' ? [state.error] : []))
+    const trusted = await Promise.all(
+      failed.map((error) => trustIfKnownLocally(AppError.fromData(error), remote, deps)),
+    )
+    if (trusted.includes(true)) await test()
+  } catch (error) {
+    deps.linkDeps.log('info', 'The node connections could not be tested on the always-on host', {
+      error: String(error),
+    })
+  }
+}
+
+/** Authorizes the host's public key on each hop of the route and on all nodes. Returns a message for each failure. */
+export async function authorizeHostKey(
+  { id, endpoint }: Connection,
+  route: readonly RouteHop[],
+  secrets: EndpointSecrets,
+  { key, name }: RemoteHost,
+  { clusters, openHost, nodeLinks }: AccessDeps,
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (key === null || endpoint.kind !== 'ssh') return []
+  const authorize = async (host: Host): Promise<void> => {
+    await (await host.shell(signal)).runOrThrow(AUTHORIZE_KEY_SCRIPT, { signal, input: key })
+  }
+  const routeTargets = route.flatMap(({ hop, index }, at) => {
+    if (!usesKeyAuth(hop.auth)) return []
+    // Hops from the SSH config resolve their own jump hosts.
+    const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
+    const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
+    const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(
+      (each) => secrets.hops[each] ?? null,
+    )
+    const reach = async (): Promise<void> => {
+      const host = openHost({ ...endpoint, ...hop, jump }, { hops: hopSecrets })
+      try {
+        await authorize(host)
+      } finally {
+        await host.close()
+      }
+    }
+    return [{ where: hop.host, reach }]
+  })
+  const syncSignal = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
+  const state = await clusters
+    .get(id)
+    .feed.synced(syncSignal)
+    .catch(() => null)
+  const nodeTargets = [...(state?.nodes.values() ?? [])].map((node) => ({
+    where: node.hostname,
+    reach: async () => authorize(await nodeLinks.host(id, node.id, signal)),
+  }))
+  const problems = await Promise.all(
+    [...routeTargets, ...nodeTargets].map(({ where, reach }) =>
+      reach().then(
+        () => [],
+        (error: unknown) => [`The key of ${name} was not added to ${where}: ${errorMessage(error)}`],
+      ),
+    ),
+  )
+  const syncProblems =
+    state === null ? [`The nodes are unreachable, so the key of ${name} has not been added to them`] : []
+  return [...problems.flat(), ...syncProblems]
+}

@@ -1,0 +1,232 @@
+// The steps that move a cluster to the always-on host: its connection, credentials, stacks and rules.
+import type { Client } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { AutomationState } from '../../../shared/model/automation.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
+import type { StepsSummary, Outcome, Step } from '../../core/actions/steps.ts'
+import { forEachConcurrent as several } from '../../core/jobs/forEachConcurrent.ts'
+import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
+import type { Handovers } from './handover.ts'
+import { moveAlerts } from './moveAlerts.ts'
+import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
+import {
+  addDestination,
+  toRemoteEndpoint,
+  authorizeHostKey,
+  withHostKeyTrust,
+  trustNodes,
+} from './grantHostAccess.ts'
+import {
+  stacksDeployedBy,
+  findMissingDestinations,
+  planMove,
+  destinationsUsedBy,
+  type PlanDeps,
+} from './movePlan.ts'
+
+export interface MoveDeps extends PlanDeps {
+  readonly handovers: Handovers
+}
+
+const REQUEST_TIMEOUT_MS = 60_000
+const MAX_PARALLEL_REPO_CHECKS = 4
+
+export interface Move {
+  readonly steps: readonly Step[]
+  readonly closing: StepsSummary
+}
+
+/**
+ * The last step hands over the rules. Earlier steps only copy data that the host is missing, so they can be
+ * interrupted and repeated. Errors: `input.invalid` if the cluster cannot move.
+ */
+export async function prepareMove(
+  connection: Connection,
+  host: RemoteHost,
+  deps: MoveDeps,
+  options: { readonly heartbeat: boolean; readonly operationId: () => string; readonly signal: AbortSignal },
+): Promise<Move> {
+  const { localClient, store, handovers } = deps
+  const swarmId =
+    connection.swarmId ??
+    (await localClient.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
+  if (swarmId === null)
+    throw new AppError('input.invalid', `${connection.name} is not connected to a swarm manager.`, {
+      hint: 'Connect to a manager, then retry the move.',
+    })
+  const planningHost = withDeadline(host, REQUEST_TIMEOUT_MS, options.signal)
+  const remoteConnections = await planningHost.client.connections.list()
+  const planned = await planMove({ ...connection, swarmId }, planningHost, remoteConnections, deps)
+  if (planned.plan.obstacle !== null) throw new AppError('input.invalid', `${planned.plan.obstacle}.`)
+
+  let remoteId = planned.remoteConnection?.id ?? ''
+  let rulesToMove = planned.rules
+  let movedCount = 0
+  let problemCount = 0
+  const keepRulesLocal = (stays: (rule: AutomationState) => boolean): void => {
+    rulesToMove = rulesToMove.filter((rule) => !stays(rule))
+  }
+  /** @param run returns the problems that do not prevent later steps */
+  const step = (title: string, run: (remote: RemoteHost, signal: AbortSignal) => Promise<string[]>): Step =>
+    moveStep(title, async (signal) => {
+      const problems = await run(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal)
+      problemCount += problems.length
+      return problems
+    })
+
+  async function connect(remote: RemoteHost, signal: AbortSignal): Promise<string[]> {
+    const verify = async (target: Parameters<Client['connections']['test']>[0]): Promise<void> => {
+      const tested = await withHostKeyTrust(() => remote.client.connections.test(target), remote, deps).catch(
+        (cause: unknown) => {
+          if (isInterruption(cause)) throw cause
+          throw new AppError(
+            'connection.notConnected',
+            `${remote.name} cannot reach the cluster: ${errorMessage(cause)}`,
+            {
+              hint: `Correct the connection on ${remote.name}, then retry the move.`,
+              cause,
+            },
+          )
+        },
+      )
+      if (tested.swarmId !== swarmId)
+        throw new AppError('engine.conflict', `From ${remote.name}, this address points to another swarm.`, {
+          hint: 'Use an address that reaches the same manager from both this computer and the always-on host.',
+        })
+    }
+    const { endpoint, name, readOnly } = connection
+    if (planned.remoteConnection !== undefined || endpoint.kind !== 'ssh') {
+      await verify({ id: remoteId })
+      return []
+    }
+    const secrets = store.secrets.forEndpoint(connection.id, endpoint)
+    const createTimeoutSignal = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const problems =
+      planned.plan.logins.length > 0
+        ? await authorizeHostKey(connection, planned.route, secrets, remote, deps, createTimeoutSignal())
+        : []
+    const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, planned.route, secrets) }
+    try {
+      await verify(draft)
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'connection.notConnected') throw error
+      // An unreachable connection is saved, so that it can be corrected on the host.
+      await remote.client.connections.add(draft)
+      const message = [error.message, ...problems].join('\n')
+      throw new AppError(error.code, message, { hint: error.hint, cause: error })
+    }
+    remoteId = (await remote.client.connections.add(draft)).id
+    await trustNodes(remoteId, remote, deps, createTimeoutSignal())
+    return problems
+  }
+
+  async function copyDestinations(remote: RemoteHost): Promise<string[]> {
+    const problems: string[] = []
+    for (const match of findMissingDestinations(rulesToMove, planned.destinations))
+      await addDestination(match, remote, deps).catch((error: unknown) => {
+        if (isInterruption(error)) throw error
+        keepRulesLocal((rule) => destinationsUsedBy(rule, [match]).length > 0)
+        problems.push(
+          `${remote.name} cannot use ${match.destination.name}, so its rules stay here: ${errorMessage(error)}`,
+        )
+      })
+    return problems
+  }
+
+  async function copyStacks(remote: RemoteHost): Promise<string[]> {
+    const unmoved = await moveStacks(planned.stacks, remoteId, remote, deps)
+    const unreadable = new Map<string, string>()
+    const followed = [...new Set(rulesToMove.flatMap(stacksDeployedBy))].filter(
+      (stack) => !unmoved.has(stack),
+    )
+    await several(followed, MAX_PARALLEL_REPO_CHECKS, async (stack) => {
+      const reason = await checkRepositoryAccess(stack, planned.stacks, remote)
+      if (reason !== null) unreadable.set(stack, reason)
+    })
+    keepRulesLocal((rule) =>
+      stacksDeployedBy(rule).some((stack) => unmoved.has(stack) || unreadable.has(stack)),
+    )
+    return [
+      ...[...unmoved].map(([stack, reason]) => `${stack} and its rules stay here. ${reason}`),
+      ...[...unreadable].map(([stack, reason]) => `The rule that deploys ${stack} stays here. ${reason}`),
+    ]
+  }
+
+  async function copyAlerts(remote: RemoteHost): Promise<string[]> {
+    const disabled = await moveAlerts(planned.alerts, remote)
+    const problems = rulesToMove.flatMap(({ name, when }) =>
+      when.kind === 'alert' && disabled.has(when.rule)
+        ? `“${name}” stays here, because the alert rule that triggers it is turned off on ${remote.name}.`
+        : [],
+    )
+    keepRulesLocal(({ when }) => when.kind === 'alert' && disabled.has(when.rule))
+    return problems
+  }
+
+  async function handOver(remote: RemoteHost): Promise<string[]> {
+    const result = await handovers.start(options.operationId(), remote, {
+      connectionId: connection.id,
+      remoteId,
+      ruleIds: rulesToMove.map(({ id }) => id),
+      destinations: Object.fromEntries(
+        planned.destinations.map(({ destination, remoteName }) => [destination.name, remoteName]),
+      ),
+      followsLabels: planned.followsLabels,
+      heartbeat: options.heartbeat && planned.plan.heartbeat === 'moves',
+    })
+    movedCount = result.moved
+    return result.problems
+  }
+
+  const summary = (): string => `${pluralize(movedCount, 'rule')} moved to ${host.name}`
+  return {
+    steps: [
+      // This step succeeds even if the host cannot log in to some nodes, because the cluster is still usable.
+      moveStep(
+        `Connect ${host.name} to the cluster`,
+        (signal) => connect(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal),
+        'done',
+      ),
+      ...(planned.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
+      step('Copy stacks and credentials', copyStacks),
+      step('Copy alert channels and alert rules', copyAlerts),
+      step('Hand over the rules', handOver),
+    ],
+    closing: {
+      done: () =>
+        problemCount === 0
+          ? summary()
+          : { state: 'failed', detail: `${summary()}, with ${pluralize(problemCount, 'problem')}` },
+      describeState: () =>
+        handovers.describe(connection.id) ??
+        (movedCount === 0 ? 'The rules stay on this computer' : summary()),
+    },
+  }
+}
+
+/**
+ * @param run returns the problems that do not prevent later steps
+ * @param withProblems the step's final state if `run` returns problems
+ */
+export const moveStep = (
+  title: string,
+  run: (signal: AbortSignal) => Promise<string[]>,
+  withProblems: 'done' | 'failed' = 'failed',
+): Step => ({
+  title,
+  async *run(_, signal) {
+    yield { detail: '' }
+    return await run(signal).then(
+      (problems): Outcome => ({
+        state: problems.length === 0 ? 'done' : withProblems,
+        detail: problems.join('\n'),
+      }),
+      (error: unknown): Outcome => {
+        if (signal.aborted) return { state: 'stopped' }
+        throw error
+      },
+    )
+  },
+})

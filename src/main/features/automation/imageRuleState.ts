@@ -1,0 +1,72 @@
+// Tracks the state of image update rules between runs. The state (`lastImage` and `except`) is stored in the
+// rule's actions, so it survives restarts and moves with the rule. services/imageRule.ts interprets it.
+import type { Action, ActionOf } from '../../../shared/actions/index.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import { imageReference } from '../../../shared/model/serviceSpec.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { MAX_RUNS_PER_RULE, type RuleStore } from './ruleStore.ts'
+
+type ImageAction = ActionOf<'service.image'>
+
+/** The number of rejected images remembered per service in a rule. The oldest are dropped first. */
+export const MAX_REJECTED_IMAGES = 50
+
+const isImageAction = (action: Action): action is ImageAction => action.kind === 'service.image'
+
+function withRejected(action: ImageAction, images: readonly string[]): ImageAction {
+  // An invalid reference would make the whole stored rule unreadable.
+  const valid = images.filter((image) => imageReference.safeParse(image).success)
+  const except = [...new Set([...(action.except ?? []), ...valid])].slice(-MAX_REJECTED_IMAGES)
+  return images.length === 0 ? action : { ...action, except }
+}
+
+export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<ActionTools, 'imageRule'> {
+  const rule = ruleId === undefined ? undefined : ruleStore.find(ruleId)?.rule
+  if (rule?.actions.some(isImageAction) !== true) return {}
+  return {
+    imageRule: {
+      isOneTime: rule.when.kind === 'schedule' && rule.when.once === true,
+      hasSucceeded: ruleStore
+        .runs(rule.connectionId, MAX_RUNS_PER_RULE, rule.id)
+        .some(({ outcome }) => outcome === 'done'),
+      remember(service, { lastImage, rejected }) {
+        // The rule may have been edited or removed during the run.
+        const stored = ruleStore.find(rule.id)
+        if (stored === null) return
+        const actions = stored.rule.actions.map((action) =>
+          isImageAction(action) && action.service === service
+            ? withRejected(
+                { ...action, lastImage: lastImage ?? action.lastImage },
+                rejected === undefined ? [] : [rejected],
+              )
+            : action,
+        )
+        ruleStore.save({ ...stored.rule, actions }, stored.nextAt)
+      },
+    },
+  }
+}
+
+/**
+ * Adds image state to the actions of a new or edited rule. If the target image changed, `lastImage` is reset
+ * to the service's current image. Other edits keep it, so that they cannot make the rule revert a newer release.
+ * @param currentImage returns undefined if the cluster is unreachable or has no such service
+ */
+export function withImageState(
+  actions: readonly Action[],
+  saved: readonly Action[],
+  currentImage: (service: string) => string | undefined,
+): Action[] {
+  return actions.map((action) => {
+    if (!isImageAction(action)) return action
+    const savedAction = saved.filter(isImageAction).find(({ service }) => service === action.service)
+    const isSameTarget =
+      savedAction !== undefined &&
+      (action.newest !== undefined ||
+        action.image ===
+          (savedAction.newest === undefined ? savedAction.image : withoutDigest(savedAction.lastImage ?? '')))
+    const lastImage = isSameTarget ? savedAction.lastImage : currentImage(action.service)
+    return withRejected({ ...action, lastImage }, savedAction?.except ?? [])
+  })
+}

@@ -1,0 +1,26 @@
+// Rewrites backup rules when a service's data moves to another volume or node, so that they do not back up the abandoned volume.
+import type { Action } from '../../../shared/actions/index.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import type { DataSource } from '../../../shared/model/backup.ts'
+import type { DataMove } from '../../core/actions/tools.ts'
+
+/** @returns the same array if the move does not affect these actions */
+export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {
+  const usesOldVolume = (source: DataSource): boolean =>
+    source.kind === 'volume' && source.volume === move.from
+  const rewritten = actions.map((action): Action => {
+    if (action.kind === 'backup.test' && action.copy === 'newest' && action.name === move.from)
+      return move.isOldInUse ? action : { ...action, name: move.to }
+    if (action.kind !== 'backup.create' || !action.sources.some(usesOldVolume)) return action
+    const sources = action.sources.flatMap((source) => {
+      if (source.kind !== 'volume' || !usesOldVolume(source)) return [source]
+      const isOnTargetNode = move.nodes.some(
+        ({ id, hostname }) => source.node === id || source.node === hostname,
+      )
+      const node = isOnTargetNode ? source.node : (move.nodes[0]?.reference ?? source.node)
+      return [...(move.isOldInUse ? [source] : []), { ...source, volume: move.to, node }]
+    })
+    return { ...action, sources: [...new Map(sources.map((each) => [stableStringify(each), each])).values()] }
+  })
+  return stableStringify(rewritten) === stableStringify(actions) ? actions : rewritten
+}

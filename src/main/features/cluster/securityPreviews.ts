@@ -1,0 +1,214 @@
+// Previews for changing autolock and for rotating the unlock key, join tokens and root CA.
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readCaRotation } from '../../core/state/caRotation.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import {
+  autolockOffError,
+  unreachableManagers,
+  describeOldKeyUsers,
+  type AutolockAction,
+} from './autolockAction.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import { isAutolocked, readSwarm } from './rawSwarm.ts'
+import type { RotateTokenAction } from './rotateTokenAction.ts'
+import type { ClusterTools } from './clusterTools.ts'
+
+type Keys = Pick<ClusterTools, 'unlockKeys'>
+
+export async function autolockPreview(
+  engine: Engine,
+  { on, keepKey }: AutolockAction,
+  { unlockKeys }: Keys,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const swarm = await readSwarm(engine, signal)
+  const state = on ? 'on' : 'off'
+  const isUnchanged = isAutolocked(swarm) === on
+  const common = {
+    title: `Turn autolock ${state}?`,
+    intro: '',
+    confirm: `Turn autolock ${state}`,
+    typedName: null,
+  }
+  if (isUnchanged) {
+    const consequences = [consequence('idle', 'Nothing changes.', `Autolock is already ${state}.`)]
+    return { ...common, consequences, destructive: false, note: null }
+  }
+  const isSaved = unlockKeys.current(swarm.ID) !== null
+  const unreachable = on ? [] : unreachableManagers(await listNodes(engine, signal))
+  return {
+    ...common,
+    consequences: on
+      ? [
+          consequence(
+            'warn',
+            'After Docker restarts, a manager stays locked until someone unlocks it.',
+            'This includes reboots and upgrades. A locked manager does not count toward quorum.',
+          ),
+          consequence('ok', 'The managers’ keys are encrypted on disk.'),
+          keepKey
+            ? consequence(
+                'hold',
+                'Swarmdeck saves the unlock key.',
+                'You can view it at any time while a manager is unlocked.',
+              )
+            : consequence(
+                'hold',
+                'You can view the unlock key once autolock is on.',
+                'Without the key, a restarted manager cannot be unlocked.',
+              ),
+          ...(isSaved
+            ? [
+                consequence(
+                  'warn',
+                  'The new key replaces the one saved in Swarmdeck.',
+                  'The old key is also kept while any manager is unreachable.',
+                ),
+              ]
+            : []),
+        ]
+      : [
+          consequence(
+            'warn',
+            'The managers’ keys are stored unencrypted on disk.',
+            'Anyone who can read a manager’s disk can read the swarm’s secrets.',
+          ),
+          consequence('ok', 'Managers rejoin automatically after Docker restarts.'),
+          ...keyConsequencesWhenOff(isSaved, unreachable),
+        ],
+    destructive: false,
+    note: on ? 'Can be undone at any time.' : 'Can be turned on again at any time, with a new key.',
+  }
+}
+
+function keyConsequencesWhenOff(isSaved: boolean, unreachable: readonly string[]): Consequence[] {
+  if (unreachable.length > 0) {
+    return [
+      consequence(
+        'warn',
+        `${describeOldKeyUsers(unreachable)}.`,
+        isSaved
+          ? 'The key remains saved in Swarmdeck.'
+          : 'View the key and store it somewhere safe first. You cannot retrieve it once autolock is off.',
+      ),
+    ]
+  }
+  if (!isSaved) return []
+  return [
+    consequence(
+      'hold',
+      'Swarmdeck deletes the saved unlock key.',
+      'All managers are reachable, so none still needs it. Backups that require this key keep their copy.',
+    ),
+  ]
+}
+
+/** Throws `engine.conflict` if autolock is off. */
+export async function unlockKeyPreview(
+  engine: Engine,
+  { unlockKeys }: Keys,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const [swarm, nodes] = await Promise.all([readSwarm(engine, signal), listNodes(engine, signal)])
+  if (!isAutolocked(swarm)) throw autolockOffError()
+  const unreachable = unreachableManagers(nodes)
+  const isSaved = unlockKeys.current(swarm.ID) !== null
+  return {
+    title: 'Rotate the unlock key?',
+    intro: '',
+    consequences: [
+      consequence(
+        'hold',
+        'The old key stops working on all running managers.',
+        'They switch to the new key.',
+      ),
+      unreachable.length === 0
+        ? consequence('ok', 'All managers are reachable, so they get the new key immediately.')
+        : consequence(
+            'warn',
+            `${describeOldKeyUsers(unreachable)}.`,
+            isSaved
+              ? 'Swarmdeck keeps the old key and also tries it when unlocking a manager.'
+              : 'Store the old key somewhere safe first. A manager gets the new key only after it is back online and unlocked.',
+          ),
+      isSaved
+        ? consequence(
+            'hold',
+            'Swarmdeck replaces the saved key with the new one.',
+            'Backups that require the old key keep their copy.',
+          )
+        : consequence('hold', 'You can view the new key afterward.'),
+    ],
+    confirm: 'Rotate unlock key',
+    destructive: false,
+    typedName: null,
+    note: 'Can be rotated again at any time.',
+  }
+}
+
+/** Reads the swarm only to verify that the node is a working manager. */
+export async function tokenPreview(
+  engine: Engine,
+  { role }: RotateTokenAction,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  await readSwarm(engine, signal)
+  return {
+    title: `Rotate the ${role} join token?`,
+    intro: '',
+    consequences: [
+      consequence('ok', 'Existing nodes are not affected.', 'A token is needed only to join.'),
+      consequence(
+        'warn',
+        `The old ${role} token stops working.`,
+        'Scripts, templates and running setups that use it fail until they get the new token.',
+      ),
+    ],
+    confirm: 'Rotate token',
+    destructive: false,
+    typedName: null,
+    note: 'Can be rotated again at any time.',
+  }
+}
+
+export async function caPreview(engine: Engine, signal: AbortSignal): Promise<PreviewBody> {
+  const { nodes, rotating } = await readCaRotation(engine, signal)
+  const unreachable = nodes.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
+  const isSingleNode = unreachable.length === 1
+  const blockers: Consequence[] =
+    unreachable.length === 0
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${formatList(unreachable)} ${isSingleNode ? 'is' : 'are'} not ready and ${isSingleNode ? 'blocks' : 'block'} the rotation.`,
+            `The old root stays trusted until ${isSingleNode ? 'it is' : 'they are'} back or removed.`,
+          ),
+        ]
+  return {
+    title: 'Rotate the swarm’s CA?',
+    intro: '',
+    consequences: [
+      consequence(
+        'hold',
+        `${pluralize(nodes.length, 'node')} ${nodes.length === 1 ? 'gets' : 'get'} a certificate from a new root CA.`,
+        'This happens automatically and takes seconds to minutes. Tasks keep running.',
+      ),
+      ...(rotating
+        ? [consequence('warn', 'A rotation is already in progress.', 'This one replaces it.')]
+        : []),
+      ...blockers,
+      consequence(
+        'warn',
+        'Both join tokens change when the rotation finishes.',
+        'Tokens are tied to the root CA. Scripts and running setups that use the old ones will fail.',
+      ),
+    ],
+    confirm: 'Rotate CA',
+    destructive: false,
+    typedName: null,
+    note: 'Can be rotated again at any time.',
+  }
+}

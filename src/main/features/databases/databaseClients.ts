@@ -1,0 +1,123 @@
+// Finds the services that can write to a database, and makes sure that none is running during a dump.
+import { sharesNetwork } from '../../../shared/databases/databaseRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import type { StoppedService } from '../storage/index.ts'
+import { tasksOf, type FoundDatabase } from './findDatabase.ts'
+
+/** Every service that shares a network with the database. */
+export const clientsOf = (
+  database: FoundDatabase['service'],
+  { services }: Pick<ClusterState, 'services'>,
+): Service[] =>
+  [...services.values()].filter((each) => each.id !== database.id && sharesNetwork(each, database))
+
+/** Queries Docker, because the cluster state may not yet include a client that was just started or attached. */
+export async function readClients(
+  engine: Engine,
+  database: FoundDatabase['service'],
+  { services }: Pick<ClusterState, 'services'>,
+  signal: AbortSignal,
+): Promise<Service[]> {
+  const all = await collectFromServices(engine, normalizeService, signal)
+  return clientsOf(database, { services: new Map(all.map((each) => [each.id, each])) }).map((each) => ({
+    ...each,
+    running: services.get(each.id)?.running ?? each.running,
+  }))
+}
+
+/** Throws `engine.conflict` if a client that could write to the database cannot be stopped. */
+export function clientsToStop(
+  { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
+  clients: readonly Service[],
+): StoppedService[] {
+  const warning = 'Data written during the dump would be lost.'
+  if (service.ports.length > 0)
+    throw new AppError(
+      'engine.conflict',
+      `${name} publishes a port, so Swarmdeck cannot stop all its clients.`,
+      {
+        hint: `${warning} Remove the port until the upgrade has finished.`,
+      },
+    )
+  const unstoppableClients = clients.filter(({ mode, running }) => mode.kind !== 'replicated' && running > 0)
+  if (unstoppableClients.length > 0)
+    throw new AppError(
+      'engine.conflict',
+      `${formatList(unstoppableClients.map((each) => each.name))} can reach ${name} and cannot be scaled to 0.`,
+      {
+        hint: `${warning} Wait for jobs to finish, and disconnect global services from the database's network.`,
+      },
+    )
+  return clients
+    .filter((each) => !isIdleRunOnce(each))
+    .flatMap(({ id, name: client, mode }) =>
+      mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name: client, replicas: mode.replicas }] : [],
+    )
+}
+
+const isAlive = ({ phase }: Task): boolean => ['running', 'starting', 'stopping'].includes(phase)
+const STOP_TIMEOUT_MS = 5 * 60_000
+const POLL_INTERVAL_MS = 1000
+
+/**
+ * Waits until all clients have stopped, then runs `work`. If a deploy or a rule starts a client in the meantime,
+ * the work is aborted with `engine.conflict`.
+ */
+export async function* withClientsStopped<T>(
+  { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
+  tools: StepTools,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => AsyncGenerator<StepProgress, T>,
+): AsyncGenerator<StepProgress, T> {
+  const read = async (): Promise<Task[]> => {
+    const ids = clientsOf(service, tools.state()).map(({ id }) => id)
+    return tasksOf(await tools.engine(signal), ids, signal)
+  }
+  const conflictError = (tasks: readonly Task[], problem: string): AppError => {
+    const names = tasks.map(({ serviceId }) => tools.state().services.get(serviceId)?.name ?? serviceId)
+    return new AppError(
+      'engine.conflict',
+      `${formatList([...new Set(names)])} ${problem} and could write to ${name}.`,
+      {
+        hint: 'Pause the rules and deploys that start it, then try again.',
+      },
+    )
+  }
+  const deadline = Date.now() + STOP_TIMEOUT_MS
+  let initialTasks = await read()
+  while (initialTasks.some(isAlive)) {
+    if (Date.now() > deadline) throw conflictError(initialTasks.filter(isAlive), 'did not stop')
+    yield { detail: 'Waiting for clients to stop' }
+    await pause(POLL_INTERVAL_MS, signal)
+    initialTasks = await read()
+  }
+  const knownTaskIds = new Set(initialTasks.map(({ id }) => id))
+  const conflict = new AbortController()
+  const checkClients = async (): Promise<void> => {
+    const started = (await read()).filter((task) => isAlive(task) || !knownTaskIds.has(task.id))
+    if (started.length > 0) conflict.abort(conflictError(started, 'started during the dump'))
+  }
+  // Poll during the dump to catch short-lived clients, such as migration jobs. A failed poll is ignored.
+  const timer = setInterval(() => void checkClients().catch(() => {}), POLL_INTERVAL_MS)
+  try {
+    const result = yield* work(AbortSignal.any([signal, conflict.signal]))
+    await checkClients()
+    conflict.signal.throwIfAborted()
+    return result
+  } catch (error) {
+    conflict.signal.throwIfAborted()
+    throw error
+  } finally {
+    clearInterval(timer)
+  }
+}

@@ -1,0 +1,127 @@
+// Tests the history with a real worker and file.
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { expectMode } from '../../../../testing/platform/platformFixture.ts'
+import { openBlockFile } from './historyDatabase.ts'
+import { openHistory, type History } from './historyClient.ts'
+import type { StoredBlock } from './historyStore.ts'
+import type { Sample } from './series.ts'
+
+let folder = ''
+let logged: string[] = []
+const opened: History[] = []
+const connectionId = 'c1'
+const subject = { kind: 'service', name: 'shop_web' } as const
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'swarmdeck-history-'))
+  logged = []
+})
+afterEach(async () => {
+  await Promise.all(opened.splice(0).map((each) => each.close()))
+  rmSync(folder, { recursive: true, force: true })
+})
+
+function open(writes = true): History {
+  const history = openHistory(folder, (_, message, facts) =>
+    logged.push(`${message}: ${String(facts?.['reason'])}`),
+  )
+  history.setWrites(writes)
+  opened.push(history)
+  return history
+}
+const web = (cpu: number): Sample => ({
+  kind: 'service',
+  name: 'shop_web',
+  owner: 'shop',
+  nodeId: '',
+  values: [cpu, 1e9, 10, 20],
+})
+const add = (history: History, cpu: number): void =>
+  history.add({ connectionId, from: Date.now() - 120_000, to: Date.now(), samples: [web(cpu)] })
+const cpuIn = async (history: History): Promise<number[]> => {
+  const { lines } = await history.read(connectionId, subject, '1h')
+  return (lines[0]?.values.cpu ?? []).filter((value) => !Number.isNaN(value))
+}
+
+it('survives a restart and is deleted with its connection', async () => {
+  const first = open()
+  add(first, 40)
+  // Wait for the worker, because `close` gives up if a busy computer has not started it yet.
+  await cpuIn(first)
+  await first.close()
+  expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)
+  const second = open()
+  const stored = await cpuIn(second)
+  expect(stored.length).toBeGreaterThan(6)
+  expect(new Set(stored)).toEqual(new Set([40]))
+  second.forget(connectionId)
+  expect(await cpuIn(second)).toEqual([])
+})
+
+it('can be read by a process that does not write it', async () => {
+  const other = open(false)
+  add(other, 10)
+  await other.close()
+  const writer = open()
+  expect(await cpuIn(writer)).toEqual([])
+  add(writer, 40)
+  await writer.close()
+  expect((await cpuIn(open(false))).length).toBeGreaterThan(6)
+})
+
+it('replaces a corrupt file, and runs in memory if the file cannot be created', async () => {
+  const path = join(folder, 'swarmdeck.metrics.db')
+  writeFileSync(path, 'not a database '.repeat(1000))
+  const history = open()
+  add(history, 40)
+  expect((await cpuIn(history)).length).toBeGreaterThan(6)
+  expect(existsSync(`${path}.damaged`)).toBe(true)
+  expect(logged).toEqual([])
+  await history.close()
+
+  folder = join(folder, 'missing')
+  const unwritable = open()
+  add(unwritable, 40)
+  expect((await cpuIn(unwritable)).length).toBeGreaterThan(6)
+  expect(logged).toEqual([expect.stringContaining('no such file')])
+})
+
+it('keeps the last hour in memory if the worker cannot start', async () => {
+  const history = openHistory(folder, (_, message) => logged.push(message), join(folder, 'missing.js'))
+  opened.push(history)
+  add(history, 40)
+  await vi.waitFor(() => expect(logged).toHaveLength(1), 10_000)
+  await vi.waitFor(async () => {
+    add(history, 40)
+    expect((await cpuIn(history)).length).toBeGreaterThan(6)
+  })
+})
+
+it('stays within its size limit by deleting the oldest data', () => {
+  const path = join(folder, 'small.db')
+  const maxBytes = 2 * 1024 * 1024
+  const file = openBlockFile(path, maxBytes)
+  const hour = 3_600_000
+  const now = Math.floor(Date.now() / hour) * hour
+  const block = (name: string, start: number): StoredBlock => ({
+    key: { kind: 'service', name, owner: '', nodeId: '' },
+    grain: 1,
+    start,
+    values: new Float32Array(240).fill(1),
+  })
+  const names = Array.from({ length: 100 }, (_, at) => `s${at}`)
+  for (let ago = 40; ago >= 0; ago--)
+    file.write(
+      connectionId,
+      names.map((name) => block(name, now - ago * hour)),
+    )
+  const stored = file.read(connectionId, { kind: 'service', name: 's7' }, 1, 0)
+  file.close()
+  expect(statSync(path).size).toBeLessThanOrEqual(maxBytes)
+  expect(stored.length).toBeGreaterThan(5)
+  expect(stored.length).toBeLessThan(41)
+  expect(stored.some(({ start }) => start === now)).toBe(true)
+})

@@ -1,0 +1,181 @@
+// The client for the metrics history, which runs in a worker thread.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { Worker } from 'node:worker_threads'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Log } from '../../../core/deps.ts'
+import { resolveWorkerFile } from '../../../core/platform/resolveWorkerFile.ts'
+import type { HistoryRange } from './resolutions.ts'
+import { HistoryStore, type HistoryData } from './historyStore.ts'
+import type { Batch, Subject } from './series.ts'
+import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+export interface History {
+  add(batch: Batch): void
+  /** @throws AppError `store.failed` if the history cannot be read. Live metrics do not depend on it. */
+  read(connectionId: string, subject: Subject, range: HistoryRange): Promise<HistoryData>
+  /** Only one process may write, though several can read. */
+  setWrites(writes: boolean): void
+  forget(connectionId: string): void
+  /** Flushes unsaved data. */
+  close(): Promise<void>
+}
+
+const fileName = 'swarmdeck.metrics.db'
+/** A month of 100 services takes a few MB. With 10,000 tasks, the limit allows one day of per-minute data. */
+const MAX_FILE_BYTES = 256 * 1024 * 1024
+/** A crashed worker is restarted at most this often. */
+const RESTART_DELAY_MS = 60_000
+const CLOSE_TIMEOUT_MS = 1500
+
+/**
+ * The worker starts on first use.
+ * @param log a repeated error is logged only once
+ * @param thread the path of the worker script
+ */
+export function openHistory(
+  dataDir: string,
+  log: Log,
+  thread = resolveWorkerFile('historyWorker', join(import.meta.dirname, 'worker.ts')),
+): History {
+  return new HistoryThread(join(dataDir, fileName), thread, log)
+}
+
+interface PendingRead {
+  resolve(data: HistoryData): void
+  reject(error: Error): void
+}
+
+class HistoryThread implements History {
+  readonly #path: string
+  readonly #file: string
+  readonly #log: Log
+  readonly #waiting = new Map<number, PendingRead>()
+  #worker: Worker | null = null
+  /** If the worker cannot start at all, this keeps the last hour in memory. */
+  #fallbackStore: HistoryStore | null = null
+  #startedAt = -Infinity
+  #next = 0
+  #writes = false
+  #lastError = ''
+  #isClosed = false
+
+  constructor(path: string, file: string, log: Log) {
+    this.#path = path
+    this.#file = file
+    this.#log = log
+  }
+
+  add(batch: Batch): void {
+    if (this.#fallbackStore !== null) {
+      this.#fallbackStore.add(batch)
+      this.#fallbackStore.flush(Date.now(), false)
+    } else this.#send({ kind: 'add', batch })
+  }
+
+  read(connectionId: string, subject: Subject, range: HistoryRange): Promise<HistoryData> {
+    if (this.#fallbackStore !== null)
+      return Promise.resolve(this.#fallbackStore.read(connectionId, subject, range, Date.now()))
+    return new Promise((resolve, reject) => {
+      this.#next += 1
+      const id = this.#next
+      this.#waiting.set(id, { resolve, reject })
+      if (this.#send({ kind: 'read', id, connectionId, subject, range })) return
+      this.#waiting.delete(id)
+      reject(readError('its worker thread has exited'))
+    })
+  }
+
+  setWrites(writes: boolean): void {
+    if (writes === this.#writes) return
+    this.#writes = writes
+    if (this.#worker !== null) this.#send({ kind: 'writes', writes })
+  }
+
+  forget(connectionId: string): void {
+    this.#fallbackStore?.forget(connectionId)
+    if (this.#worker !== null || existsSync(this.#path)) this.#send({ kind: 'forget', connectionId })
+  }
+
+  async close(): Promise<void> {
+    const worker = this.#worker
+    this.#isClosed = true
+    if (worker === null) return
+    const exited = new Promise<void>((resolve) => worker.once('exit', () => resolve()))
+    post(worker, { kind: 'close' })
+    const timeout = new AbortController()
+    await Promise.race([exited, pause(CLOSE_TIMEOUT_MS, timeout.signal)])
+    timeout.abort()
+    await worker.terminate()
+  }
+
+  #send(message: ToHistory): boolean {
+    const worker = this.#worker ?? this.#start()
+    if (worker !== null) post(worker, message)
+    return worker !== null
+  }
+
+  #start(): Worker | null {
+    if (
+      this.#isClosed ||
+      this.#fallbackStore !== null ||
+      performance.now() - this.#startedAt < RESTART_DELAY_MS
+    )
+      return null
+    this.#startedAt = performance.now()
+    const worker = this.#createWorker()
+    if (worker === null) return null
+    worker.unref()
+    worker.on('message', (message: FromHistory) => this.#onMessage(message))
+    worker.on('error', (error) => this.#logError(String(error)))
+    let isReady = false
+    worker.once('message', () => {
+      isReady = true
+    })
+    worker.on('exit', () => {
+      this.#worker = null
+      if (!isReady && !this.#isClosed) this.#fallbackStore = new HistoryStore(null)
+      for (const pendingRead of this.#waiting.values())
+        pendingRead.reject(readError('its worker thread has exited'))
+      this.#waiting.clear()
+    })
+    this.#worker = worker
+    post(worker, { kind: 'writes', writes: this.#writes })
+    return worker
+  }
+
+  #createWorker(): Worker | null {
+    try {
+      return new Worker(this.#file, {
+        workerData: { path: this.#path, maxBytes: MAX_FILE_BYTES } satisfies HistoryWorkerData,
+        // Messages are short-lived. Without this limit, V8 lets 50 MB of them accumulate before collecting.
+        resourceLimits: { maxYoungGenerationSizeMb: 4 },
+      })
+    } catch (error) {
+      this.#logError(String(error))
+      this.#fallbackStore = new HistoryStore(null)
+      return null
+    }
+  }
+
+  #onMessage(message: FromHistory): void {
+    if (message.kind === 'ready') return
+    if (message.kind === 'trouble') return this.#logError(message.text)
+    const pendingRead = this.#waiting.get(message.id)
+    this.#waiting.delete(message.id)
+    if (message.kind === 'past') pendingRead?.resolve(message.past)
+    else pendingRead?.reject(readError(message.text))
+  }
+
+  #logError(reason: string): void {
+    if (reason === this.#lastError) return
+    this.#lastError = reason
+    this.#log('warn', 'The metrics history cannot be written', { reason })
+  }
+}
+
+const post = (worker: Worker, message: ToHistory): void => worker.postMessage(message, [])
+
+const readError = (why: string): AppError =>
+  new AppError('store.failed', `The metrics history cannot be read: ${why}.`)

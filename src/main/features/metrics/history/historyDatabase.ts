@@ -1,0 +1,181 @@
+// The history database, `swarmdeck.metrics.db` in the data folder. At its size limit, the oldest per-minute
+// data is deleted first.
+import { chmodSync, closeSync, openSync, renameSync, rmSync } from 'node:fs'
+import { DatabaseSync } from 'node:sqlite'
+import { blockMs, resolutions } from './resolutions.ts'
+import { mergeValues, type BlockFile, type StoredBlock } from './historyStore.ts'
+import type { SeriesKey, Subject } from './series.ts'
+
+const SCHEMA_VERSION = 1
+const PAGE_BYTES = 4096
+const PRUNE_ABOVE_RATIO = 0.9
+
+export interface OpenBlockFile extends BlockFile {
+  forget(connectionId: string): void
+  close(): void
+}
+
+/**
+ * A corrupt file is renamed to `….damaged` and replaced with an empty one, since it holds only metrics.
+ * @throws if the folder is not writable, or if a newer release wrote the file
+ */
+export function openBlockFile(path: string, maxBytes: number): OpenBlockFile {
+  try {
+    return open(path, maxBytes)
+  } catch (error) {
+    if (!isDamaged(error)) throw error
+    renameSync(path, `${path}.damaged`)
+    for (const part of ['-wal', '-shm']) rmSync(path + part, { force: true })
+    return open(path, maxBytes)
+  }
+}
+
+/** SQLITE_CORRUPT and SQLITE_NOTADB. */
+const isDamaged = (error: unknown): boolean =>
+  error instanceof Error && 'errcode' in error && (error.errcode === 11 || error.errcode === 26)
+
+function open(path: string, maxBytes: number): OpenBlockFile {
+  closeSync(openSync(path, 'a', 0o600))
+  chmodSync(path, 0o600)
+  // The desktop app and the browser host may both have the file open, but only one of them writes.
+  const database = new DatabaseSync(path, { timeout: 3000 })
+  try {
+    database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;`)
+    const fileVersion = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])
+    if (fileVersion > SCHEMA_VERSION) throw new Error(`${path} was written by a newer Swarmdeck`)
+    database.exec(`
+      CREATE TABLE IF NOT EXISTS lines (
+        id INTEGER PRIMARY KEY,
+        connection_id TEXT NOT NULL,
+        kind TEXT NOT NULL,
+        name TEXT NOT NULL,
+        owner TEXT NOT NULL,
+        node_id TEXT NOT NULL,
+        UNIQUE (connection_id, kind, name, owner, node_id)
+      ) STRICT;
+      CREATE TABLE IF NOT EXISTS blocks (
+        line_id INTEGER NOT NULL REFERENCES lines (id) ON DELETE CASCADE,
+        grain INTEGER NOT NULL,
+        start INTEGER NOT NULL,
+        data BLOB NOT NULL,
+        UNIQUE (line_id, grain, start)
+      ) STRICT;
+      CREATE INDEX IF NOT EXISTS blocks_by_age ON blocks (grain, start);
+      PRAGMA user_version = ${SCHEMA_VERSION};
+      PRAGMA foreign_keys = ON;
+      PRAGMA max_page_count = ${Math.floor(maxBytes / PAGE_BYTES)};
+    `)
+    return new SqliteBlockFile(database, maxBytes)
+  } catch (error) {
+    database.close()
+    throw error
+  }
+}
+
+class SqliteBlockFile implements OpenBlockFile {
+  readonly #database: DatabaseSync
+  readonly #maxBytes: number
+
+  constructor(database: DatabaseSync, maxBytes: number) {
+    this.#database = database
+    this.#maxBytes = maxBytes
+  }
+
+  read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[] {
+    const resolution = resolutions[grain]
+    if (resolution === undefined) return []
+    const [condition, value] = conditionOf(subject)
+    return this.#database
+      .prepare(
+        `SELECT kind, name, owner, node_id, start, data FROM lines JOIN blocks ON line_id = id
+         WHERE connection_id = ? AND (${condition}) AND grain = ? AND start > ?`,
+      )
+      .all(connectionId, value, value, grain, from - blockMs(resolution))
+      .flatMap(({ kind, name, owner, node_id: nodeId, start, data }) => {
+        const key = { kind, name, owner, nodeId }
+        if (!isKey(key) || typeof start !== 'number' || !(data instanceof Uint8Array)) return []
+        return { key, grain, start, values: new Float32Array(data.slice().buffer) }
+      })
+  }
+
+  write(connectionId: string, blocks: readonly StoredBlock[]): void {
+    this.#prune()
+    const upsertSeries = this.#database.prepare(
+      `INSERT INTO lines (connection_id, kind, name, owner, node_id) VALUES (?, ?, ?, ?, ?)
+       ON CONFLICT DO UPDATE SET kind = kind RETURNING id`,
+    )
+    const selectBlock = this.#database.prepare(
+      'SELECT data FROM blocks WHERE line_id = ? AND grain = ? AND start = ?',
+    )
+    const upsertBlock = this.#database.prepare('INSERT OR REPLACE INTO blocks VALUES (?, ?, ?, ?)')
+    this.#transaction(() => {
+      for (const { key, grain, start, values } of blocks) {
+        const id = Number(upsertSeries.get(connectionId, key.kind, key.name, key.owner, key.nodeId)?.['id'])
+        const data = selectBlock.get(id, grain, start)?.['data']
+        const older = data instanceof Uint8Array ? new Float32Array(data.slice().buffer) : undefined
+        const { buffer, byteOffset, byteLength } = mergeValues(values, older)
+        upsertBlock.run(id, grain, start, new Uint8Array(buffer, byteOffset, byteLength))
+      }
+    })
+  }
+
+  forget(connectionId: string): void {
+    this.#database.prepare('DELETE FROM lines WHERE connection_id = ?').run(connectionId)
+  }
+
+  close(): void {
+    this.#database.close()
+  }
+
+  #prune(): void {
+    this.#transaction(() => {
+      for (const [grain, resolution] of resolutions.entries())
+        this.#database
+          .prepare('DELETE FROM blocks WHERE grain = ? AND start < ?')
+          .run(grain, Date.now() - resolution.keptMs - blockMs(resolution))
+      // The coarser resolution covers the same period, so delete the finer one first, 10% of the blocks at a time.
+      while (this.#usedBytes() > PRUNE_ABOVE_RATIO * this.#maxBytes) {
+        const removed = this.#database
+          .prepare(
+            `DELETE FROM blocks WHERE rowid IN (
+               SELECT rowid FROM blocks ORDER BY grain, start LIMIT 1 + (SELECT count(*) FROM blocks) / 10
+             )`,
+          )
+          .run()
+        if (removed.changes === 0) break
+      }
+      this.#database.exec('DELETE FROM lines WHERE id NOT IN (SELECT line_id FROM blocks)')
+    })
+  }
+
+  #usedBytes(): number {
+    const pragma = (name: string): number => Number(this.#database.prepare(`PRAGMA ${name}`).get()?.[name])
+    return (pragma('page_count') - pragma('freelist_count')) * PAGE_BYTES
+  }
+
+  #transaction(work: () => void): void {
+    this.#database.exec('BEGIN IMMEDIATE')
+    try {
+      work()
+      this.#database.exec('COMMIT')
+    } catch (error) {
+      // SQLite may already have rolled back, such as on a full disk.
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK')
+      throw error
+    }
+  }
+}
+
+/** The SQL equivalent of `belongsTo`. The value is bound twice. */
+function conditionOf(subject: Subject): readonly [condition: string, value: string] {
+  if (subject.kind === 'node')
+    return [`kind = 'node' AND name = ? OR kind = 'task' AND node_id = ?`, subject.nodeId]
+  if (subject.kind === 'stack') return [`kind = 'service' AND owner = ? AND owner = ?`, subject.name]
+  return [`kind = 'service' AND name = ? OR kind = 'task' AND owner = ?`, subject.name]
+}
+
+const isKey = (key: Readonly<Record<keyof SeriesKey, unknown>>): key is SeriesKey =>
+  (key.kind === 'node' || key.kind === 'service' || key.kind === 'task') &&
+  typeof key.name === 'string' &&
+  typeof key.owner === 'string' &&
+  typeof key.nodeId === 'string'

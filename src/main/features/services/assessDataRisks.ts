@@ -1,0 +1,136 @@
+// Locates each service's volumes and checks whether a spec change would separate the service from its data.
+import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { stableStringify, type Json } from '../../../shared/util/json.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { VolumesByNode, SpecChange } from '../../core/actions/tools.ts'
+import { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
+import {
+  changesConstraints,
+  changesMounts,
+  findNodeMoveRisk,
+  findVolumeSwapRisks,
+  findLocalVolumes,
+  mountsOf,
+  replicaCount,
+  startsTasks,
+  writableVolumes,
+} from './dataRisk.ts'
+import { specFacts } from './specSummary.ts'
+
+/** The nodes a service ran on when Swarmdeck last changed it. Saved because Swarm deletes old tasks. */
+export interface LastLocation {
+  readonly nodes: readonly string[]
+  /** The `dataSettings` at the time the service was stopped. `nodes` is stale if they have changed since. */
+  readonly stoppedWith?: string | undefined
+}
+
+/** A fingerprint of the service's volumes and constraints, used to detect a restore or migration. */
+export const dataSettings = (spec: Json): string =>
+  stableStringify([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
+
+export interface AssessmentDeps {
+  readonly engine: Engine
+  /** The nodes as they will be after the change. */
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly lastLocation: (serviceId: string) => LastLocation | null
+  /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if omitted */
+  readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<VolumesByNode>
+}
+
+export interface Assessment {
+  readonly change: SpecChange
+  readonly location: DataLocation
+  /** The local volumes that tie the service to `location`. */
+  readonly volumes: readonly string[]
+  readonly risks: readonly DataRisk[]
+}
+
+export function mayAffectData(change: SpecChange): boolean {
+  if (writableVolumes(mountsOf(change.before)).length === 0) return false
+  const isStopping = replicaCount(change.after) === 0 && replicaCount(change.before) !== 0
+  return isStopping || startsTasks(change) || changesMounts(change) || changesConstraints(change)
+}
+
+/** Omits services that have no data yet. */
+export async function assessData(
+  changes: readonly SpecChange[],
+  deps: AssessmentDeps,
+  signal: AbortSignal,
+): Promise<Assessment[]> {
+  if (changes.length === 0) return []
+  const tasks = await readMountedTasks(deps.engine, { service: changes.map(({ id }) => id) }, signal)
+  const byService = Map.groupBy(tasks, ({ serviceId }) => serviceId)
+  const assessed = await Promise.all(changes.map((each) => assess(each, byService.get(each.id) ?? [], deps)))
+  return assessed.filter((each) => each !== null)
+}
+
+async function assess(
+  requestedChange: SpecChange,
+  tasks: readonly MountedTask[],
+  deps: AssessmentDeps,
+): Promise<Assessment | null> {
+  const isWaiting = tasks.some(({ isWanted, nodeId }) => isWanted && nodeId === '')
+  const change = { ...requestedChange, placesWaitingTask: isWaiting && changesConstraints(requestedChange) }
+  const savedLocation = deps.lastLocation(change.id)
+  const found =
+    replicaCount(change.before) === 0
+      ? await locateStopped(change, savedLocation, deps)
+      : // Fall back to the saved location, because failed tasks can push the last working task out of the history.
+        (locateData(tasks) ?? (savedLocation && { nodes: savedLocation.nodes, mounts: [] }))
+  const location =
+    found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
+  if (location === null) return null
+  let volumes = replicaCount(change.before) === null ? [] : findLocalVolumes(change, location)
+  if (findNodeMoveRisk({ ...change, isPinned: false }, location, volumes, deps.nodes) !== null) {
+    // Inspect the volumes, because the spec does not show whether an external volume is a network share.
+    const foundVolumes = [...(await deps.readVolumes(volumes, location.nodes)).values()].flat()
+    volumes = volumes.filter((name) => {
+      const found = foundVolumes.filter((volume) => volume.name === name)
+      return found.length === 0 || found.some(({ options }) => isLocalVolume(options))
+    })
+  }
+  const move = findNodeMoveRisk(change, location, volumes, deps.nodes)
+  return {
+    change,
+    location,
+    volumes,
+    risks: [...findVolumeSwapRisks(change, location), ...(move ? [move] : [])],
+  }
+}
+
+/** Finds a constraint that pins the service to a removed node. Docker deletes that node's task history. */
+function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
+  const missing = specFacts(before).constraints.find(
+    (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),
+  )
+  return missing === undefined ? null : { nodes: [missing], mounts: [] }
+}
+
+function isLocalVolume(options: Readonly<Record<string, string>>): boolean {
+  const driver = options['driver'] ?? 'local'
+  return driver === 'local' && !['nfs', 'cifs'].includes(volumeKind(driver, options))
+}
+
+async function locateStopped(
+  { before, after }: SpecChange,
+  savedLocation: LastLocation | null,
+  { nodes, readVolumes }: AssessmentDeps,
+): Promise<DataLocation | null> {
+  const mounts = mountsOf(before)
+  if (savedLocation?.stoppedWith === dataSettings(before)) return { nodes: savedLocation.nodes, mounts }
+  const names = writableVolumes(mounts).map(({ Source }) => Source)
+  const foundVolumes = await readVolumes(names)
+  const nodesWithVolume = [...nodes.values()].filter(({ id }) =>
+    foundVolumes.get(id)?.some(({ name }) => names.includes(name)),
+  )
+  if (nodesWithVolume.length === 0)
+    return foundVolumes.size < nodes.size ? { nodes: savedLocation?.nodes ?? [], mounts } : null
+  const eligibleHolders = nodesWithVolume.filter((node) =>
+    meetsConstraints(node, specFacts(after).constraints),
+  )
+  const candidates = (eligibleHolders.length > 0 ? eligibleHolders : nodesWithVolume).map(({ id }) => id)
+  return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
+}

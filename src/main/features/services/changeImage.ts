@@ -1,0 +1,316 @@
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { isJob } from '../../../shared/model/service.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
+import { resolveImage, unresolvedImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import { registryAuthSourceOf } from '../registries/index.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { staleValueError } from './changeService.ts'
+import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
+import { limitUpdateStep } from './databaseVersion.ts'
+import { findReasonToSkip, observeService } from './imageRule.ts'
+import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { defineAction, type ActionContext, type PreviewBody } from '../../core/actions/defineAction.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import type { ServiceContext } from './serviceContext.ts'
+import { describeRollingUpdate } from './describeRollingUpdate.ts'
+import { specFacts } from './specSummary.ts'
+import { checkAutoRollback } from './checkAutoRollback.ts'
+
+export type ImageAction = ActionOf<'service.image'>
+
+/** Docker itself waits much longer for an unresponsive registry. */
+const LOOKUP_TIMEOUT_MS = 45_000
+
+export interface PreparedImage {
+  readonly resolved: ResolvedImage
+  /** Errors: `image.unresolved` if the update would stop tasks for an image that the nodes cannot pull. */
+  readonly check: (before: RawSpec) => void
+  /** Returns the spec with this image, its digest and its platforms. */
+  readonly applyTo: (spec: RawSpec) => RawSpec
+  /** The credentials to send. If undefined, the service keeps its current credentials. */
+  readonly registryAuth: string | undefined
+  readonly getWarnings: (before: RawService) => string[]
+}
+
+/** Resolves an image for an update of an existing service. */
+export async function prepareImage(
+  engine: Engine,
+  { image: reference, withRegistryAuth }: Pick<ImageAction, 'image' | 'withRegistryAuth'>,
+  logins: RegistryAuthProvider,
+  signal: AbortSignal,
+): Promise<PreparedImage> {
+  // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
+  const storedCredentials = await logins(reference)
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
+  const resolved = await resolveImage(engine, reference, storedCredentials ?? undefined, deadline).catch(
+    (error: unknown) => {
+      if (signal.aborted || !deadline.aborted) throw error
+      const reason = `The registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
+      return unresolvedImage(toFamiliarImage(reference), 'unreachable', reason)
+    },
+  )
+  return {
+    resolved,
+    check: (before) => assertPullable(before, resolved),
+    applyTo: (spec) => withImage(spec, resolved),
+    registryAuth:
+      withRegistryAuth && resolved.isLoginRefused !== true ? (storedCredentials ?? undefined) : undefined,
+    getWarnings: (before) => [
+      ...(withRegistryAuth && storedCredentials === null
+        ? [
+            registryAuthSourceOf(before, reference) === null
+              ? 'This computer has no credentials for that registry; the nodes pull anonymously.'
+              : 'This computer has no credentials for that registry; the service keeps its current credentials.',
+          ]
+        : []),
+      ...(resolved.warning === null ? [] : [resolved.warning]),
+    ],
+  }
+}
+
+/**
+ * Throws if the image lookup failed and the service is known to pull from that registry. Other failed lookups are
+ * allowed, as in the Docker CLI: the image may exist only on the nodes, or need the service's own credentials.
+ */
+function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
+  const current = imageOf(before)
+  const [from, to] = [parseImage(current), parseImage(image)]
+  if (failure === undefined || from.digest === null || to.digest !== null) return
+  const isRegistryDown = failure.kind === 'unreachable' && from.registry === to.registry
+  const isTagDeleted = failure.kind === 'missing' && toFamiliarImage(withoutDigest(current)) === image
+  if (!isRegistryDown && !isTagDeleted) return
+  throw new AppError(
+    'image.unresolved',
+    `${before.Name} was not updated, because ${image} could not be looked up: ${failure.reason}`,
+    {
+      hint: `Try again when the registry has the image. If the nodes already have it, run: docker service update --no-resolve-image --image ${image} ${before.Name}`,
+    },
+  )
+}
+
+export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): RawSpec {
+  const { TaskTemplate: template } = spec
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...template,
+      ContainerSpec: { ...template.ContainerSpec, Image: image },
+      ...(platforms === null ? {} : { Placement: { ...template.Placement, Platforms: platforms } }),
+    },
+  }
+}
+
+/** Errors: `engine.conflict` if the current image no longer matches `from`. */
+export function imagePreview(action: ImageAction, context: ServiceContext): PreviewBody {
+  const { name } = context.service
+  const current = imageOf(context.raw.Spec)
+  if (action.from !== undefined && action.from !== current)
+    throw staleValueError(`The image of ${name}`, action.from, current)
+  const requestedImage = toFamiliarImage(action.image)
+  const isSameTag = requestedImage === toFamiliarImage(withoutDigest(current))
+  return {
+    title: `Update ${name} to ${isSameTag ? 'the newest build of ' : ''}${withoutDigest(requestedImage)}?`,
+    intro: '',
+    consequences: [
+      consequence(
+        'idle',
+        `It currently runs ${withoutDigest(current)}.`,
+        'The tag is resolved once, so every node runs the same image.',
+      ),
+      ...describeRestart(action, context, isSameTag),
+      ...(action.withRegistryAuth
+        ? [
+            consequence(
+              'idle',
+              'This computer’s registry credentials are sent to the swarm.',
+              'The nodes use them to pull the image.',
+            ),
+          ]
+        : registryAuthSourceOf(context.raw, action.image) === null
+          ? [
+              consequence(
+                'idle',
+                `The nodes pull from ${parseImage(action.image).registry} without credentials.`,
+                `Any credentials that the service has are for ${parseImage(current).registry} and are not sent to other registries.`,
+              ),
+            ]
+          : []),
+    ],
+    confirm: `Update ${name}`,
+    destructive: false,
+    typedName: null,
+    note: 'To undo, roll back the service.',
+    unattended: checkAutoRollback(context),
+  }
+}
+
+/** Does not look up the digest, because previews refresh often and Docker Hub counts each lookup as a pull. */
+function describeRestart(action: ImageAction, context: ServiceContext, isSameTag: boolean): Consequence[] {
+  const current = imageOf(context.raw.Spec)
+  const restart = describeRollingUpdate(context, specFacts(context.raw.Spec).update)
+  const [first, ...rest] = restart
+  if (first === undefined || (!isSameTag && toFamiliarImage(action.image) !== current)) return restart
+  if (parseImage(current).digest === null) {
+    const detail =
+      'Run this update once to record the digest. Until then, a rule cannot detect a new build of this tag.'
+    return [consequence('warn', 'The service was deployed without a digest.', detail), ...restart]
+  }
+  // Docker starts a job again after any update, even one that changes nothing.
+  if (first.tone === 'idle' || (isJob(context.service) && !skipsSameImage(action))) return restart
+  const ifChanged = (text: string): string =>
+    `With a new image, ${text.charAt(0).toLowerCase()}${text.slice(1)}`
+  return [
+    consequence(
+      'idle',
+      'Nothing restarts if the image is unchanged.',
+      `${ifChanged(first.text)} ${first.detail}`.trim(),
+    ),
+    ...rest.map((each) =>
+      each.tone === 'ok' ? each : consequence(each.tone, ifChanged(each.text), each.detail),
+    ),
+  ]
+}
+
+/** As in the Docker CLI, a manual update with an explicit image or new credentials is always sent. */
+const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
+  newest !== undefined && !withRegistryAuth
+
+/** Errors: `engine.conflict` if the current image does not match `from`. */
+function applyImage(spec: RawSpec, { image: requestedImage, from }: ImageAction): RawSpec {
+  const current = imageOf(spec)
+  if (from !== undefined && from !== current)
+    throw staleValueError(`The image of ${spec.Name}`, from, current)
+  // Use the image as a stack file would list it. The digest is resolved on each deploy.
+  return withImage(spec, { image: requestedImage, platforms: null, warning: null })
+}
+
+export const image = defineAction<'service.image'>({
+  preview: async (requested, context) => {
+    const { Spec: spec } = await readService(context.engine, requested.service, context.signal)
+    const action = await withTargetImage(requested, spec, context, true)
+    return previewServiceAndStackFile(
+      context,
+      action,
+      (each) => applyImage(each, action),
+      (context) => imagePreview({ ...action, newest: requested.newest }, context),
+    )
+  },
+  /**
+   * Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. The service keeps its credentials
+   * for the same registry, unless `withRegistryAuth` is set and this computer has credentials.
+   */
+  run: async (requested, context) => {
+    const { engine, tools, signal } = context
+    // Fail early if the service does not exist, before contacting a registry.
+    const service = await readService(engine, requested.service, signal)
+    if (tools.caller.ruleId !== undefined) return runAsRule(requested, service, context)
+    const action = await withTargetImage(requested, service.Spec, context)
+    const prepared = await prepareImage(engine, action, tools.logins, signal)
+    const { image: resolved, failure } = prepared.resolved
+    if (skipsSameImage(requested) && failure === undefined && resolved === imageOf(service.Spec))
+      return unchangedResult(action, service, `${service.Spec.Name} already runs the newest image`)
+    return sendUpdate(action, prepared, context)
+  },
+})
+
+async function runAsRule(
+  requested: ImageAction,
+  service: RawService,
+  context: ActionContext,
+): Promise<AcceptedAction> {
+  const { engine, tools, signal } = context
+  const { ID: id, Spec: spec } = service
+  const current = imageOf(spec)
+  const observed = observeService(requested, service, tools.imageRule)
+  const action = await withTargetImage(observed, spec, context)
+  const prepared = await prepareImage(engine, action, tools.logins, signal)
+  const reason = await findReasonToSkip(observed, service, prepared.resolved, context)
+  if (reason !== null) return unchangedResult(action, service, reason)
+
+  await tools.guardData?.([{ id, name: spec.Name, before: spec, after: spec, restarts: true }])
+  // Setting `from` makes the update fail if someone changed the image during the registry lookup.
+  const accepted = await sendUpdate(
+    { ...action, service: id, from: action.from ?? current },
+    prepared,
+    context,
+  )
+  const { image: deployedImage } = prepared.resolved
+  // Save the image now, so that the next run detects a rollback even if Swarmdeck exits during the update.
+  tools.imageRule?.remember(requested.service, { lastImage: deployedImage })
+  return {
+    ...accepted,
+    onEnd: (state, detail) => {
+      if (state === 'rolledBack' || state === 'paused' || state === 'failed')
+        tools.imageRule?.remember(requested.service, {
+          rejected: deployedImage,
+          ...(state === 'rolledBack' && { lastImage: current }),
+        })
+      accepted.onEnd?.(state, detail)
+    },
+  }
+}
+
+const sendUpdate = (
+  action: ImageAction,
+  prepared: PreparedImage,
+  context: ActionContext,
+): Promise<AcceptedAction> =>
+  updateServiceAndStackFile(context, action, {
+    apply: (spec) => applyImage(spec, action),
+    image: prepared,
+    undo: (before, after) => createUndoAction(before, after, action),
+    toRecordedAction: (before) => ({ ...action, service: before.Name, from: imageOf(before) }),
+  })
+
+const unchangedResult = (
+  action: ImageAction,
+  { ID: id, Spec: spec }: RawService,
+  detail: string,
+): AcceptedAction => ({
+  target: { kind: 'service', id, name: spec.Name },
+  follow: { kind: 'nothing', detail },
+  warnings: [],
+  undo: null,
+  action: { ...action, service: spec.Name },
+  commands: [],
+})
+
+/** Resolves `newest` to a specific image, and drops the rule's state (`except` and `lastImage`). */
+async function withTargetImage(
+  requested: ImageAction,
+  spec: RawSpec,
+  { tools, signal }: ActionContext,
+  isPreview = false,
+): Promise<ImageAction> {
+  const { newest, except, lastImage: _, ...action } = requested
+  if (newest === undefined) return action
+  const current = imageOf(spec)
+  // Without a tag, the service is pinned to its digest. Dropping the digest would mean `latest`.
+  if (parseImage(current).tag === null) return { ...action, image: current }
+  const tagged = withoutDigest(current)
+  if (newest === 'build') return { ...action, image: tagged }
+  return {
+    ...action,
+    image: await tools.newestImage(tagged, limitUpdateStep(spec, newest), signal, { except, isPreview }),
+  }
+}
+
+function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
+  const [previous, next] = [imageOf(before), imageOf(after)]
+  if (previous === next || previous === '') return null
+  // Resend credentials if the registry changed, because the service no longer has the previous ones.
+  const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
+  return {
+    kind: 'service.image',
+    service: before.Name,
+    image: previous,
+    from: next,
+    withRegistryAuth,
+    stackFile,
+  }
+}

@@ -1,0 +1,388 @@
+import { z } from 'zod'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError, assertNever } from '../../../shared/errors.ts'
+import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { ServiceDraft, UpdatePolicy } from '../../../shared/model/serviceSpec.ts'
+import { withSetting } from '../../../shared/services/serviceSettings.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { toFamiliarImage } from '../../core/docker/imageReference.ts'
+import { resolveImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import { loadSpecNames } from './referenceResolver.ts'
+
+export type CreateAction = ActionOf<'service.create'>
+
+const createResponse = z.looseObject({
+  ID: z.string(),
+  Warning: z.string().nullish(),
+  Warnings: z.array(z.string()).nullish(),
+})
+const network = z.looseObject({ Id: z.string() })
+
+/**
+ * POST /services/create. Errors: `input.invalid` for a missing network, `engine.conflict` on `draft.name` if
+ * the name is taken, `engine.invalid` if Docker rejects the spec.
+ */
+export async function createService(
+  engine: Engine,
+  action: CreateAction,
+  logins: RegistryAuthProvider,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const { draft } = action
+  const networks = await Promise.all(
+    draft.networks.map((name, index) => resolveNetworkId(engine, name, `draft.networks.${index}`, signal)),
+  )
+  const { settings = [] } = draft
+  const names = await loadSpecNames(engine, settings, signal)
+  // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
+  const stored = await logins(draft.image)
+  const resolved = await resolveImage(engine, draft.image, stored ?? undefined, signal)
+  const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? stored : null
+  const response = createResponse.parse(
+    await engineRequest(
+      engine,
+      {
+        method: 'POST',
+        path: '/services/create',
+        body: settings.reduce(
+          (spec, setting) => withSetting(spec, setting, names),
+          draftToSpec(draft, resolved, networks),
+        ),
+        registryAuth: registryAuth ?? undefined,
+        about: `service ${draft.name}`,
+      },
+      signal,
+    ).catch((error: unknown) => {
+      throw mapNameConflict(error, draft.name)
+    }),
+  )
+  return {
+    target: { kind: 'service', id: response.ID, name: draft.name },
+    follow: { kind: 'serviceConverges', serviceId: response.ID, rollback: false },
+    warnings: [
+      ...(draft.withRegistryAuth && stored === null
+        ? ['This computer has no credentials for that registry.']
+        : []),
+      ...(resolved.warning === null ? [] : [resolved.warning]),
+      ...(response.Warnings ?? []),
+      ...(response.Warning ? [response.Warning] : []),
+    ],
+    undo: { kind: 'service.remove', service: draft.name },
+    action,
+  }
+}
+
+/** Resolves the name to an ID, as the Docker CLI does, in case another network later gets the same name. */
+async function resolveNetworkId(
+  engine: Engine,
+  name: string,
+  field: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const path = `/networks/${encodeURIComponent(name)}`
+  try {
+    const response = await engineRequest(
+      engine,
+      { method: 'GET', path, query: { scope: 'swarm' }, about: `network ${name}` },
+      signal,
+    )
+    return network.parse(response).Id
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    throw new AppError('input.invalid', `There is no network ${name} in the swarm.`, { field, cause: error })
+  }
+}
+
+function mapNameConflict(error: unknown, name: string): unknown {
+  if (!(error instanceof AppError) || !/name conflicts|already exists/i.test(error.message)) return error
+  return new AppError('engine.conflict', `A service named ${name} already exists.`, {
+    field: 'draft.name',
+    hint: 'Choose another name, or update the existing service.',
+    cause: error,
+  })
+}
+
+/** The Engine API's ServiceSpec, without the fields that the CLI omits. */
+export type NewServiceSpec = Readonly<Record<string, unknown>>
+
+/** @param networks the IDs of the draft's networks, in the same order */
+export function draftToSpec(
+  draft: ServiceDraft,
+  { image, platforms }: Pick<ResolvedImage, 'image' | 'platforms'>,
+  networks: readonly string[],
+): NewServiceSpec {
+  return {
+    Name: draft.name,
+    Labels: draft.labels,
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: image,
+        ...unlessEmpty('Labels', draft.containerLabels),
+        ...unlessEmpty('Command', draft.command),
+        ...unlessEmpty('Args', draft.args),
+        ...unlessEmpty(
+          'Env',
+          draft.env.map(({ name, value }) => `${name}=${value}`),
+        ),
+        Init: false,
+        ...unlessEmpty('Mounts', draft.mounts.map(mountOf)),
+        ...healthcheckOf(draft.healthcheck),
+        DNSConfig: {},
+      },
+      Resources: { Limits: resourcesOf(draft.limits), Reservations: resourcesOf(draft.reservations) },
+      ...(draft.restart === null
+        ? {}
+        : {
+            RestartPolicy: {
+              Condition: draft.restart.condition,
+              Delay: draft.restart.delayNs,
+              MaxAttempts: draft.restart.maxAttempts,
+            },
+          }),
+      Placement: {
+        ...unlessEmpty('Constraints', draft.constraints),
+        ...(draft.maxPerNode > 0 ? { MaxReplicas: draft.maxPerNode } : {}),
+        ...(platforms === null ? {} : { Platforms: platforms }),
+      },
+      ...unlessEmpty(
+        'Networks',
+        networks.map((id) => ({ Target: id })),
+      ),
+      ForceUpdate: 0,
+    },
+    Mode: draft.mode.kind === 'global' ? { Global: {} } : { Replicated: { Replicas: draft.mode.replicas } },
+    ...(draft.update === null ? {} : { UpdateConfig: policyOf(draft.update) }),
+    ...(draft.rollback === null ? {} : { RollbackConfig: policyOf(draft.rollback) }),
+    EndpointSpec: { Mode: 'vip', ...unlessEmpty('Ports', draft.ports.map(portOf)) },
+  }
+}
+
+function unlessEmpty(key: string, value: object): Record<string, unknown> {
+  return Object.keys(value).length === 0 ? {} : { [key]: value }
+}
+
+const portOf = (port: ServiceDraft['ports'][number]): Record<string, unknown> => ({
+  Protocol: port.protocol,
+  TargetPort: port.target,
+  ...(port.published === null ? {} : { PublishedPort: port.published }),
+  PublishMode: port.mode,
+})
+
+function mountOf(mount: ServiceDraft['mounts'][number]): Record<string, unknown> {
+  switch (mount.type) {
+    case 'tmpfs':
+      return {
+        Type: 'tmpfs',
+        Target: mount.target,
+        ...(mount.sizeBytes === null ? {} : { TmpfsOptions: { SizeBytes: mount.sizeBytes } }),
+      }
+    case 'bind':
+    case 'volume':
+      return {
+        Type: mount.type,
+        ...(mount.source === '' ? {} : { Source: mount.source }),
+        Target: mount.target,
+        ...(mount.readOnly ? { ReadOnly: true } : {}),
+      }
+    default:
+      return assertNever(mount)
+  }
+}
+
+function healthcheckOf(check: ServiceDraft['healthcheck']): Record<string, unknown> {
+  if (check === null) return {}
+  if (check.kind === 'none') return { Healthcheck: { Test: ['NONE'] } }
+  return {
+    Healthcheck: {
+      Test: ['CMD-SHELL', check.command],
+      ...unlessZero('Interval', check.intervalNs),
+      ...unlessZero('Timeout', check.timeoutNs),
+      ...unlessZero('StartPeriod', check.startPeriodNs),
+      ...unlessZero('Retries', check.retries),
+    },
+  }
+}
+
+const resourcesOf = (amount: ServiceDraft['limits']): Record<string, number> => ({
+  ...unlessZero('NanoCPUs', amount.nanoCpus),
+  ...unlessZero('MemoryBytes', amount.memoryBytes),
+})
+
+const unlessZero = (key: string, amount: number | null): Record<string, number> =>
+  amount === null || amount === 0 ? {} : { [key]: amount }
+
+const policyOf = (policy: UpdatePolicy): Record<string, unknown> => ({
+  Parallelism: policy.parallelism,
+  ...unlessZero('Delay', policy.delayNs),
+  FailureAction: policy.onFailure,
+  Monitor: policy.monitorNs,
+  MaxFailureRatio: policy.maxFailureRatio,
+  Order: policy.order,
+})
+
+type PreviewState = Pick<ClusterState, 'nodes' | 'services' | 'networks' | 'pressures'>
+
+export function createPreview(
+  draft: ServiceDraft,
+  state: PreviewState,
+): Omit<ActionPreview, 'commands' | 'asOf'> {
+  return {
+    title: `Create ${draft.name}?`,
+    intro: '',
+    consequences: [
+      ...checkName(draft, state),
+      describeStart(draft, state),
+      ...describePlacement(draft, state),
+      ...checkPortConflicts(draft.ports, state.services.values()),
+      ...checkRoutingMesh(draft.ports, state),
+      ...checkNetworks(draft, state),
+      consequence(
+        'idle',
+        `Image ${toFamiliarImage(draft.image)}.`,
+        'The tag is resolved once, so every node runs the same image.',
+      ),
+    ],
+    confirm: `Create ${draft.name}`,
+    destructive: false,
+    typedName: null,
+    note: 'To undo, remove the service.',
+  }
+}
+
+function checkName(draft: ServiceDraft, { services }: PreviewState): Consequence[] {
+  const taken = [...services.values()].some(({ name }) => name === draft.name)
+  return taken
+    ? [
+        consequence(
+          'bad',
+          `A service named ${draft.name} already exists.`,
+          'Docker will reject the duplicate name.',
+        ),
+      ]
+    : []
+}
+
+function describeStart(draft: ServiceDraft, { nodes }: PreviewState): Consequence {
+  if (draft.mode.kind === 'global') {
+    const count = eligibleNodes(nodes.values(), draft.constraints).length
+    return consequence(
+      'busy',
+      `${pluralize(count, 'task')} ${count === 1 ? 'starts' : 'start'}, one on each eligible node.`,
+    )
+  }
+  const { replicas } = draft.mode
+  if (replicas === 0) return consequence('idle', 'No tasks start until the service is scaled up.')
+  return consequence('busy', `${pluralize(replicas, 'task')} ${replicas === 1 ? 'starts' : 'start'}.`)
+}
+
+function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Consequence[] {
+  const eligible = eligibleNodes(nodes.values(), draft.constraints)
+  const rules = draft.constraints.length === 0 ? '' : ` (${formatList(draft.constraints)})`
+  if (eligible.length === 0) {
+    return [
+      consequence(
+        'bad',
+        `No node is currently eligible${rules}.`,
+        'Tasks stay pending until a node is ready, active and meets every constraint.',
+      ),
+    ]
+  }
+  const hostPort = draft.ports.some(({ mode, published }) => mode === 'host' && published !== null)
+  const perNode = hostPort ? 1 : draft.maxPerNode
+  const capacity = perNode * eligible.length
+  if (draft.mode.kind === 'replicated' && perNode > 0 && draft.mode.replicas > capacity) {
+    const reason = hostPort
+      ? 'Only one task per node can use a host-mode port.'
+      : `The limit is ${perNode} per node.`
+    return [
+      consequence(
+        'warn',
+        `Only ${capacity} of ${draft.mode.replicas} tasks can be scheduled${rules}.`,
+        reason,
+      ),
+    ]
+  }
+  return [
+    consequence(
+      'ok',
+      `${eligible.length} of ${pluralize(nodes.size, 'node')} can run the service${rules}.`,
+      formatList(eligible.map(({ hostname }) => hostname)),
+    ),
+  ]
+}
+
+/** @param services the services that may already publish these ports */
+export function checkPortConflicts(
+  wanted: ServiceDraft['ports'],
+  services: Iterable<Pick<Service, 'name' | 'ports'>>,
+): Consequence[] {
+  const others = [...services]
+  return wanted.flatMap((port) => {
+    if (port.published === null) return []
+    const holder = others.find(({ ports }) =>
+      ports.some((other) => other.published === port.published && other.protocol === port.protocol),
+    )
+    if (holder === undefined) return []
+    const label = `${port.published}/${port.protocol}`
+    const areBothIngress =
+      port.mode === 'ingress' &&
+      holder.ports.some(({ published, mode }) => published === port.published && mode === 'ingress')
+    return [
+      areBothIngress
+        ? consequence(
+            'bad',
+            `Port ${label} is already published by ${holder.name}.`,
+            'Docker will reject it.',
+          )
+        : consequence(
+            'warn',
+            `Port ${label} is also used by ${holder.name}.`,
+            'If both run on the same node, the second one cannot bind the port.',
+          ),
+    ]
+  })
+}
+
+/** Warns about ingress ports if a node's kernel is known not to support the routing mesh. */
+export function checkRoutingMesh(
+  wanted: ServiceDraft['ports'],
+  state: Pick<ClusterState, 'nodes' | 'pressures'>,
+): Consequence[] {
+  const nodes = findNodesWithoutMesh(state)
+  const ports = wanted
+    .filter(({ mode }) => mode === 'ingress')
+    .map(({ published, target }) => published ?? target)
+  if (nodes.length === 0 || ports.length === 0) return []
+  return [
+    consequence(
+      'warn',
+      `Port ${formatList(ports.map(String))} will be unreachable on ${formatList(nodes)}.`,
+      `${meshCause.charAt(0).toUpperCase()}${meshCause.slice(1)}. ${meshRemedy}.`,
+    ),
+  ]
+}
+
+function checkNetworks(draft: ServiceDraft, { networks }: PreviewState): Consequence[] {
+  return draft.networks
+    .filter(
+      (wanted) =>
+        ![...networks.values()].some(
+          ({ id, name, scope }) => (id === wanted || name === wanted) && scope === 'swarm',
+        ),
+    )
+    .map((name) => consequence('bad', `There is no network ${name} in the swarm.`, 'Create it first.'))
+}
+
+export const create = defineAction<'service.create'>({
+  preview: async ({ draft }, { tools, signal }) => createPreview(draft, await tools.clusterState(signal)),
+  run: (action, { engine, tools, signal }) => createService(engine, action, tools.logins, signal),
+})

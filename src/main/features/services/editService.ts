@@ -1,0 +1,212 @@
+// Changes any number of a service's settings in one update. All other fields are preserved.
+import type { Action, ActionOf } from '../../../shared/actions/index.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { stableStringify, withPath } from '../../../shared/util/json.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { serviceChange, type ServiceChange } from '../../../shared/model/serviceChange.ts'
+import {
+  isSameSetting,
+  readPorts,
+  readSetting,
+  withSetting,
+  type SpecNames,
+} from '../../../shared/services/serviceSettings.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
+import { imageOf, rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { canonicalizeSpec, restartsTasks } from './canonicalizeSpec.ts'
+import { diffFields } from './fieldDiff.ts'
+import { findUnschedulable } from './placementChecks.ts'
+import { MASKED_VALUE, serviceFields } from './serviceFields.ts'
+import { staleValueError } from './changeService.ts'
+import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
+import { checkPortConflicts, checkRoutingMesh } from './createService.ts'
+import { prepareImage } from './changeImage.ts'
+import { formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
+import { scalePreview } from './scale.ts'
+import { liveTasks, formatTaskLocation, type ServiceContext } from './serviceContext.ts'
+import { specFacts } from './specSummary.ts'
+import { loadSpecNames } from './referenceResolver.ts'
+
+type EditAction = ActionOf<'service.edit'>
+
+/**
+ * Errors: `engine.conflict` if a setting no longer matches `from`, `input.invalid` for a missing network,
+ * secret or config.
+ */
+export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], names: SpecNames): RawSpec {
+  for (const change of changes) {
+    if (change.from === undefined) continue
+    const current = readSetting(spec, change, names)
+    if (isSameSetting(change, current, change.from)) continue
+    const field = 'name' in change ? `${change.field}.${change.name}` : change.field
+    const subject = `${field} of ${spec.Name}`
+    // An environment variable may be a password, so its value must not appear in the error.
+    if (change.field === 'env')
+      throw staleValueError(subject, MASKED_VALUE, MASKED_VALUE, () => 'a hidden value')
+    const format = (value: unknown): string =>
+      value === null ? 'not set' : typeof value === 'string' ? value : stableStringify(value)
+    throw staleValueError(subject, change.from, current, format)
+  }
+  if (replicasOf(spec) === null && changes.some(({ field }) => field === 'replicas')) {
+    throw new AppError(
+      'input.invalid',
+      `${spec.Name} is not a replicated service, so it has no replica count.`,
+      {
+        field: 'replicas',
+      },
+    )
+  }
+  return rawSpec.parse(
+    changes.reduce(
+      (result: Readonly<Record<string, unknown>>, each) => withSetting(result, each, names),
+      spec,
+    ),
+  )
+}
+
+/** Adds the previous value, which the equivalent Docker command needs for its removal flags. */
+const withFrom = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
+  serviceChange.safeParse({ ...change, from: readSetting(spec, change, names) }).data ?? change
+
+/** Reverses the changes. Falls back to a rollback if that would lose something, such as mount options. */
+function undoOf(
+  { changes, stackFile }: Pick<EditAction, 'changes' | 'stackFile'>,
+  before: RawSpec,
+  after: RawSpec,
+  names: SpecNames,
+): Action {
+  const service = before.Name
+  const reversed = changes.toReversed().flatMap((each) => {
+    const to = each.field === 'mounts' ? mountsBefore(each) : (each.from ?? null)
+    return serviceChange.safeParse({ ...each, from: readSetting(after, each, names), to }).data ?? []
+  })
+  const restoresAll = reversed.length === changes.length && isSame(applyEdits(after, reversed, names), before)
+  if (!restoresAll) return { kind: 'service.rollback', service }
+  const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
+  // Resend credentials if the registry changed, because the service no longer has the previous ones.
+  return { kind: 'service.edit', service, changes: reversed, withRegistryAuth: previous !== next, stackFile }
+}
+
+/** Links each original mount to its edited version, so that an undo preserves the mount options. */
+const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
+  (from ?? []).map((mount) => {
+    const editedMount = to?.find(({ was: previous }) => previous === mount.target)
+    return editedMount === undefined ? mount : { ...mount, was: editedMount.target }
+  })
+
+/** Ignores platforms, because they are looked up again with the image. */
+const isSame = (one: RawSpec, other: RawSpec): boolean => {
+  const [a, b] = [one, other].map((spec) =>
+    stableStringify(
+      canonicalizeSpec(withPath(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map()),
+    ),
+  )
+  return a === b
+}
+
+/** Throws the same errors as `applyEdits`. */
+export function editPreview(action: EditAction, context: ServiceContext, names: SpecNames): PreviewBody {
+  const { service, raw, nodes, services } = context
+  const after = applyEdits(raw.Spec, action.changes, names)
+  const nextContext = { ...context, service: normalizeService({ ...raw, Spec: after }) }
+  const networks = new Map(names.networks.map(({ id, name }) => [id, name]))
+  const [previous, next] = [canonicalizeSpec(raw.Spec, networks), canonicalizeSpec(after, networks)]
+  const { fields, count } = diffFields(serviceFields(previous), serviceFields(next), undefined)
+  const policy = specFacts(after).update
+  const running = restartsTasks(previous, next) ? liveTasks(context.tasks).length : 0
+  const [batching = '', time = ''] = running === 0 ? [] : formatPace(running, policy).split('; ')
+  const change = pluralize(fields.length, 'field changes', 'fields change')
+  const unchanged = pluralize(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
+  const replicas = replicasOf(after)
+  const changesField = (field: ServiceChange['field']): boolean =>
+    action.changes.some((each) => each.field === field)
+  const isEligible = (node: SwarmNode | undefined): boolean =>
+    node === undefined || meetsConstraints(node, nextContext.service.constraints)
+  const others = [...services.values()].filter(({ id }) => id !== service.id)
+  // Swarm ignores a placement change as long as the task's node is still eligible.
+  const displacedTasks =
+    running > 0 ? [] : liveTasks(context.tasks).filter(({ nodeId }) => !isEligible(nodes.get(nodeId ?? '')))
+  const restarts =
+    displacedTasks.length > 0
+      ? pluralize(displacedTasks.length, 'task moves', 'tasks move')
+      : running === 0
+        ? 'No tasks restart'
+        : `${pluralize(running, 'task restarts', 'tasks restart')}${batching.replace(',', '')}`
+  return {
+    subject: service.name,
+    title: `Update ${service.name}?`,
+    intro: `${formatList(fields.map(({ name }) => name))} ${fields.length === 1 ? 'changes' : 'change'}. ${restarts}${time === '' ? '' : `; ${time}`}.`,
+    consequences: [
+      ...(running === 0 ? [] : withoutPace(describeRollingUpdate(nextContext, policy))),
+      ...(displacedTasks.length === 0
+        ? []
+        : [
+            consequence(
+              'busy',
+              `${pluralize(displacedTasks.length, 'task leaves its node', 'tasks leave their nodes')}.`,
+              `${formatList(displacedTasks.map((each) => formatTaskLocation(each, nodes)))}: the constraints no longer allow this placement.`,
+            ),
+          ]),
+      ...(replicas !== null && changesField('replicas')
+        ? scalePreview({ kind: 'service.scale', service: service.name, replicas }, context).consequences
+        : []),
+      ...findUnschedulable([{ name: service.name, spec: after }], [...nodes.values()]).map(
+        ({ message, hint }) => consequence('bad', message, hint),
+      ),
+      ...(changesField('ports')
+        ? [...checkPortConflicts(readPorts(after), others), ...checkRoutingMesh(readPorts(after), context)]
+        : []),
+    ],
+    settings: {
+      headline: running === 0 && displacedTasks.length === 0 ? restarts : `${change}; ${restarts}`,
+      detail: `${running === 0 ? change : `${time.charAt(0).toUpperCase()}${time.slice(1)}`}. ${unchanged}.`,
+      changed: fields,
+    },
+    confirm: `Update ${service.name}`,
+    destructive: replicas === 0 && changesField('replicas'),
+    typedName: null,
+    note: 'Can be undone.',
+  }
+}
+
+/** Drops the task count and pace, which the headline already shows. */
+const withoutPace = ([tasks, ...others]: readonly Consequence[]): Consequence[] =>
+  tasks === undefined ? [] : [tasks.detail === '' ? tasks : consequence(tasks.tone, tasks.detail), ...others]
+
+export const edit = defineAction<'service.edit'>({
+  preview: async (action, context) => {
+    const names = await loadSpecNames(context.engine, action.changes, context.signal)
+    return previewServiceAndStackFile(
+      context,
+      action,
+      (spec) => applyEdits(spec, action.changes, names),
+      (context) => editPreview(action, context, names),
+    )
+  },
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    const { changes, withRegistryAuth } = action
+    // Fail early if the service does not exist, before contacting a registry.
+    await readService(engine, action.service, signal)
+    const names = await loadSpecNames(engine, changes, signal)
+    const image = changes.findLast((each) => each.field === 'image')?.to ?? null
+    const withPreviousValues = (before: RawSpec) => changes.map((each) => withFrom(each, before, names))
+    return updateServiceAndStackFile(context, action, {
+      apply: (spec) => applyEdits(spec, changes, names),
+      image:
+        image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
+      undo: (before, after) =>
+        undoOf({ ...action, changes: withPreviousValues(before) }, before, after, names),
+      toRecordedAction: (before) => ({
+        ...action,
+        service: before.Name,
+        changes: withPreviousValues(before),
+      }),
+    })
+  },
+})

@@ -1,0 +1,105 @@
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { readService } from '../../core/state/read/rawService.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
+import { specFacts } from './specSummary.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import { previewServiceAction } from './serviceContext.ts'
+
+export type RemoveAction = ActionOf<'service.remove'>
+
+/** DELETE /services/{id}. The tasks stop asynchronously. Errors: `engine.notFound`. */
+export async function removeService(
+  engine: Engine,
+  action: RemoveAction,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const service = await readService(engine, action.service, signal)
+  const { Name: name } = service.Spec
+  await engineRequest(
+    engine,
+    { method: 'DELETE', path: `/services/${encodeURIComponent(service.ID)}`, about: `service ${name}` },
+    signal,
+  )
+  return {
+    target: { kind: 'service', id: service.ID, name },
+    follow: { kind: 'tasksGone', serviceId: service.ID },
+    warnings: [],
+    undo: null,
+    action: { ...action, service: name },
+  }
+}
+
+export function removePreview(context: ServiceContext): Omit<ActionPreview, 'commands' | 'asOf'> {
+  const { service, tasks, nodes, raw } = context
+  const live = liveTasks(tasks)
+  const database = readDatabaseRecord(service.labels)
+  const ports = formatPublishedPorts(service.ports)
+  const volumes = [...new Set(specFacts(raw.Spec).volumes)]
+  const locations = formatList(
+    live.map((task) => formatTaskLocation(task, nodes)),
+    6,
+  )
+  return {
+    title: `Remove ${service.name}?`,
+    intro: 'The service and its settings are permanently removed.',
+    consequences: [
+      live.length === 0
+        ? consequence('idle', 'No tasks are running.')
+        : consequence(
+            'bad',
+            `${pluralize(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
+            locations,
+          ),
+      ...(ports.length === 0
+        ? []
+        : [
+            consequence(
+              'bad',
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
+              'Clients can no longer connect.',
+            ),
+          ]),
+      consequence('bad', 'Its previous version is also removed.', 'You cannot roll back afterward.'),
+      ...(database === null
+        ? []
+        : [
+            consequence(
+              'warn',
+              `It is the database of ${database.app}.`,
+              'Use Remove… on its Database tab instead to also detach the app. You can then add it again later with its data.',
+            ),
+          ]),
+      ...(service.stack === null
+        ? []
+        : [
+            consequence(
+              'warn',
+              `It belongs to stack ${service.stack}.`,
+              'The next deploy of that stack recreates the service if it is still in the stack file.',
+            ),
+          ]),
+      volumes.length === 0
+        ? consequence('ok', 'Networks, secrets and configs are kept.')
+        : consequence(
+            'ok',
+            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} ${volumes.length === 1 ? 'is' : 'are'} kept, including the data.`,
+            'Networks, secrets and configs are also kept.',
+          ),
+    ],
+    confirm: `Remove ${service.name}`,
+    destructive: true,
+    typedName: service.name,
+    note: 'Cannot be undone.',
+  }
+}
+
+export const remove = defineAction<'service.remove'>({
+  preview: (action, context) => previewServiceAction(action, context, removePreview),
+  run: (action, { engine, signal }) => removeService(engine, action, signal),
+})

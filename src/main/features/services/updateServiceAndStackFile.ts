@@ -1,0 +1,102 @@
+// Shared by the actions that change a service's settings: sends the update, tracks it, updates the stack file
+// and builds the undo action. See `scale.ts` for the simplest example.
+import type { Action, ActionOf } from '../../../shared/actions/index.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { changeService } from './changeService.ts'
+import { checkFloatingDatabase, ensureSameMajor } from './databaseVersion.ts'
+import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+
+type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
+
+interface Change {
+  /** Returns the new spec as the stack file would describe it. Throws if the change is not possible. */
+  readonly apply: (spec: RawSpec) => RawSpec
+  /** Returns null if there is nothing to undo. */
+  readonly undo: (before: RawSpec, after: RawSpec) => Action | null
+  /** Returns the action with the resolved service name and previous values filled in. */
+  readonly toRecordedAction: (before: RawSpec) => Action
+  /** The additional data that Docker needs for an image change. */
+  readonly image?: {
+    readonly applyTo: (spec: RawSpec) => RawSpec
+    readonly registryAuth: string | undefined
+    readonly check: (before: RawSpec) => void
+    readonly getWarnings: (before: RawService) => readonly string[]
+  } | null
+}
+
+export async function updateServiceAndStackFile(
+  context: ActionContext,
+  action: ChangeAction,
+  change: Change,
+): Promise<AcceptedAction> {
+  const { image } = change
+  const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
+  const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
+  // Skip no-op updates from automation rules, because any update overwrites the spec that a rollback restores.
+  // Image update rules already check for this.
+  if (
+    context.tools.caller.ruleId !== undefined &&
+    action.kind !== 'service.image' &&
+    image?.registryAuth === undefined
+  ) {
+    const { ID: id, Spec: spec } = await readService(context.engine, action.service, context.signal)
+    if (stableStringify(buildSpec(spec)) === stableStringify(spec))
+      return {
+        target: { kind: 'service', id, name: spec.Name },
+        follow: { kind: 'nothing', detail: `${spec.Name} needs no change` },
+        warnings: [],
+        undo: null,
+        action: change.toRecordedAction(spec),
+        commands: [],
+      }
+  }
+  const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)
+  const { before, warnings } = await changeService(
+    context.engine,
+    action.service,
+    {
+      registryAuth: image?.registryAuth,
+      apply: (service) => {
+        const changed = buildSpec(service.Spec)
+        image?.check(service.Spec)
+        const addsTasks = (replicasOf(changed) ?? 0) > (replicasOf(service.Spec) ?? 0)
+        if (addsTasks && context.tools.caller.ruleId !== undefined) {
+          const error = checkFloatingDatabase(changed, normalizeService(service))
+          if (error !== null) throw error
+        }
+        return changed
+      },
+    },
+    context.signal,
+  )
+  const after = buildSpec(before.Spec)
+  const fileResult = await updateFile([before.Spec, after])
+  return {
+    target: { kind: 'service', id: before.ID, name: before.Spec.Name },
+    follow: { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
+    ...fileResult,
+    warnings: [...(image?.getWarnings(before) ?? []), ...warnings, ...fileResult.warnings],
+    undo: change.undo(before.Spec, after),
+    action: change.toRecordedAction(before.Spec),
+  }
+}
+
+export const previewServiceAndStackFile = (
+  context: ActionContext,
+  action: ChangeAction,
+  apply: Change['apply'],
+  preview: (context: ServiceContext) => PreviewBody,
+): Promise<PreviewBody> =>
+  previewServiceAction(action, context, (details) => {
+    const { Spec: spec } = details.raw
+    return context.tools.stackFile.preview(
+      context,
+      action,
+      [spec, ensureSameMajor(spec, apply(spec))],
+      preview(details),
+    )
+  })

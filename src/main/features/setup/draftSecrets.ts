@@ -1,0 +1,136 @@
+// Extracts passwords and passphrases from a setup draft and stores them encrypted. They are only read back to connect.
+import { isDeepStrictEqual } from 'node:util'
+import { SUDO_HOP, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
+import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
+import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { hopsOf, splitEndpoint, findStaleSecretHops } from '../../core/store/endpointSecrets.ts'
+import { owners, type Secrets } from '../../core/store/secrets.ts'
+
+export interface SplitChoices {
+  /** Every password and passphrase is null. */
+  readonly choices: SetupChoices
+  /** The extracted secrets. A null `machineId` means the shared login. */
+  readonly secrets: ReadonlyArray<{
+    readonly machineId: string | null
+    readonly hop: number
+    readonly secret: string
+  }>
+}
+
+/** Wraps the shared login in an endpoint with a placeholder host, so that its hops are numbered as usual. */
+const sharedEndpoint = (choices: SetupChoices): Endpoint =>
+  machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
+
+export function splitChoices(given: SetupChoices): SplitChoices {
+  const secrets: Array<SplitChoices['secrets'][number]> = []
+  const extract = (machineId: string | null, endpoint: Endpoint): Endpoint => {
+    const split = splitEndpoint(endpoint)
+    for (const [hop, secret] of [...split.hops.entries(), [SUDO_HOP, split.sudo] as const]) {
+      if (secret !== null) secrets.push({ machineId, hop, secret })
+    }
+    return split.endpoint
+  }
+  const shared = extract(null, sharedEndpoint(given))
+  const machines = given.machines.map((machine): SetupMachine => {
+    if (machine.way.kind !== 'own') return machine
+    const endpoint = extract(machine.id, machine.way.endpoint)
+    return endpoint.kind === 'ssh' ? { ...machine, way: { kind: 'own', endpoint } } : machine
+  })
+  return {
+    choices: {
+      ...given,
+      machines,
+      shared:
+        shared.kind === 'ssh' ? { ...given.shared, auth: shared.auth, jump: shared.jump } : given.shared,
+    },
+    secrets,
+  }
+}
+
+/** Also deletes the secrets of servers and logins that were removed or changed. */
+export async function saveSecrets(
+  secrets: Secrets,
+  id: string,
+  before: SetupChoices,
+  { choices, secrets: given }: SplitChoices,
+): Promise<void> {
+  const deleteStaleSecrets = (machineId: string | null, previous: Endpoint, current: Endpoint): void => {
+    for (const hop of findStaleSecretHops(current, previous)) secrets.forget(owners.setup(id, machineId), hop)
+  }
+  if (!isDeepStrictEqual(before.shared, choices.shared)) {
+    deleteStaleSecrets(null, sharedEndpoint(before), sharedEndpoint(choices))
+  }
+  for (const machine of before.machines) {
+    const updatedMachine = choices.machines.find((each) => each.id === machine.id)
+    if (updatedMachine === undefined) secrets.forgetAll(owners.setup(id, machine.id))
+    else
+      deleteStaleSecrets(
+        machine.id,
+        machineEndpoint(machine, before.shared),
+        machineEndpoint(updatedMachine, choices.shared),
+      )
+  }
+  // Save per-server secrets last, because saving a shared secret deletes them.
+  for (const each of given) if (each.machineId === null) await saveSecret(secrets, id, choices, each)
+  for (const each of given) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
+}
+
+/** If `machineId` is null, the secret applies to every server that uses the shared login. */
+export async function saveSecret(
+  secrets: Secrets,
+  id: string,
+  choices: SetupChoices,
+  { machineId, hop, secret }: SplitChoices['secrets'][number],
+): Promise<void> {
+  // Delete per-server secrets, which would otherwise override the new shared secret.
+  if (machineId === null) {
+    for (const machine of choices.machines)
+      if (machine.way.kind === 'shared') secrets.forget(owners.setup(id, machine.id), hop)
+  }
+  await secrets.save(owners.setup(id, machineId), hop, secret)
+}
+
+/** A server's own secrets take precedence over those of the shared login. */
+export function secretsOf(
+  secrets: Secrets,
+  id: string,
+  machine: SetupMachine,
+  endpoint: Endpoint,
+): EndpointSecrets {
+  const own = secrets.forEndpoint(owners.setup(id, machine.id), endpoint)
+  if (machine.way.kind !== 'shared') return own
+  const shared = secrets.forEndpoint(owners.setup(id, null), endpoint)
+  return {
+    hops: own.hops.map((secret, hop) => secret ?? shared.hops[hop] ?? null),
+    sudo: own.sudo ?? shared.sudo ?? null,
+  }
+}
+
+/** Lists servers with a missing password. Missing key passphrases cannot be detected until the key is used. */
+export function machinesWithoutSecret(secrets: Secrets, id: string, choices: SetupChoices): string[] {
+  return choices.machines
+    .filter((machine) => {
+      const endpoint = machineEndpoint(machine, choices.shared)
+      const { hops } = secretsOf(secrets, id, machine, endpoint)
+      return hopsOf(endpoint).some(({ auth }, hop) => auth.kind === 'password' && !hops[hop])
+    })
+    .map((machine) => machine.id)
+}
+
+/** Puts the secrets back into an endpoint, so that it can be saved as a connection. */
+export function endpointWithSecrets(endpoint: Endpoint, { hops, sudo = null }: EndpointSecrets): Endpoint {
+  if (endpoint.kind === 'local') return { ...endpoint, sudoPassword: sudo }
+  if (endpoint.kind !== 'ssh') return endpoint
+  return {
+    ...endpoint,
+    sudoPassword: sudo,
+    auth: authWith(endpoint.auth, hops[0] ?? null),
+    jump: endpoint.jump.map((hop, index) => ({ ...hop, auth: authWith(hop.auth, hops[index + 1] ?? null) })),
+  }
+}
+
+function authWith(auth: SshAuth, secret: string | null): SshAuth {
+  if (secret === null) return auth
+  if (auth.kind === 'password') return { kind: 'password', password: secret }
+  return auth.kind === 'key' ? { ...auth, passphrase: secret } : auth
+}

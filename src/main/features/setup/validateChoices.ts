@@ -1,0 +1,124 @@
+// Draft validation that the schema cannot express: unique servers, valid server references and an unused name.
+import { AppError } from '../../../shared/errors.ts'
+import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'
+import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup.ts'
+import { imageReference } from '../../../shared/model/serviceSpec.ts'
+import { hopsOf } from '../../core/store/endpointSecrets.ts'
+
+export type ChoicesPatch = Partial<SetupChoices>
+
+export interface ValidationContext {
+  readonly kind: 'new' | 'join'
+  /** Names of saved connections, except the one that this setup created or joins. */
+  readonly takenNames: readonly string[]
+  /** Server names by ID. These servers are already in the swarm and cannot be removed from the draft. */
+  readonly joinedMachines: ReadonlyMap<string, string>
+}
+
+/**
+ * Also drops the plans and accepted findings of removed servers.
+ * Throws `input.invalid` with a field path such as `choices.machines.2.way.host`.
+ */
+export function applyChoicesPatch(
+  before: SetupChoices,
+  patch: ChoicesPatch,
+  context: ValidationContext,
+): SetupChoices {
+  const given = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
+  const merged: SetupChoices = { ...before, ...given }
+  const name = context.kind === 'join' ? before.name : merged.name
+  if (patch.name !== undefined && context.kind === 'new') checkName(name, context.takenNames)
+  checkMachines(merged)
+  checkImage(merged)
+  assertJoinedNotRemoved(before, merged, context.joinedMachines)
+  const ids = new Set(merged.machines.map(({ id }) => id))
+  const unknownPlanId = Object.keys(patch.plans ?? {}).find((id) => !ids.has(id))
+  if (unknownPlanId !== undefined) {
+    throw invalid(`Server ${unknownPlanId} is not part of this setup.`, `choices.plans.${unknownPlanId}`)
+  }
+  const unknownAcceptedIndex = (patch.accepted ?? []).findIndex((each) => !ids.has(machineOf(each)))
+  if (unknownAcceptedIndex >= 0) {
+    throw invalid('That server is not part of this setup.', `choices.accepted.${unknownAcceptedIndex}`)
+  }
+  return {
+    ...merged,
+    name,
+    plans: Object.fromEntries(Object.entries(merged.plans).filter(([id]) => ids.has(id))),
+    accepted: [...new Set(merged.accepted)].filter((each) => ids.has(machineOf(each))),
+  }
+}
+
+/** Extracts the ID from `machineId/about`. The ID itself may contain a slash. */
+const machineOf = (accepted: string): string => accepted.slice(0, accepted.lastIndexOf('/'))
+
+function checkName(name: string, taken: readonly string[]): void {
+  const parsed = connectionName.safeParse(name)
+  if (!parsed.success) {
+    throw invalid(parsed.error.issues[0]?.message ?? 'Enter a valid connection name.', 'choices.name')
+  }
+  if (taken.some((each) => each.toLowerCase() === name.toLowerCase())) {
+    throw invalid(`Another connection is named ${name}.`, 'choices.name')
+  }
+}
+
+function checkMachines({ machines, shared }: SetupChoices): void {
+  const ids = new Set<string>()
+  const indexByKey = new Map<string, number>()
+  for (const [index, machine] of machines.entries()) {
+    const field = `choices.machines.${index}`
+    if (ids.has(machine.id)) throw invalid('Another server has that ID.', `${field}.id`)
+    if (machine.id.startsWith('node:')) throw invalid('A server ID cannot start with “node:”.', `${field}.id`)
+    ids.add(machine.id)
+    const endpoint = machineEndpoint(machine, shared)
+    const key = endpointKey(endpoint)
+    const duplicateIndex = indexByKey.get(key)
+    if (duplicateIndex !== undefined) {
+      const { kind } = machine.way
+      const fieldPath = kind === 'local' ? 'way.socket' : kind === 'own' ? 'way.endpoint.host' : 'way.host'
+      throw invalid(
+        `${nameOf(endpoint)} is already in the list as server ${duplicateIndex + 1}.`,
+        `${field}.${fieldPath}`,
+      )
+    }
+    indexByKey.set(key, index)
+  }
+}
+
+function checkImage({ verifyImage }: SetupChoices): void {
+  if (verifyImage === null) return
+  const [issue] = imageReference.safeParse(verifyImage).error?.issues ?? []
+  if (issue !== undefined) throw invalid(issue.message, 'choices.verifyImage')
+}
+
+/** Endpoints that lead to the same server have the same key, regardless of the user name. */
+export function endpointKey(endpoint: Endpoint): string {
+  if (endpoint.kind === 'local') return `local ${endpoint.socket}`
+  const [target, ...jump] = hopsOf(endpoint)
+  return [...jump, ...(target === undefined ? [] : [target])]
+    .map(({ host, port }) => `${host.toLowerCase()}:${port}`)
+    .join(' ')
+}
+
+const nameOf = (endpoint: Endpoint): string => (endpoint.kind === 'ssh' ? endpoint.host : 'This computer')
+
+function assertJoinedNotRemoved(
+  before: SetupChoices,
+  after: SetupChoices,
+  joinedMachines: ReadonlyMap<string, string>,
+): void {
+  for (const { id } of before.machines) {
+    const name = joinedMachines.get(id)
+    if (name === undefined || after.machines.some((machine) => machine.id === id)) continue
+    throw new AppError(
+      'input.invalid',
+      `${name} cannot be removed because it has joined the swarm or counts as one of its managers.`,
+      {
+        field: 'choices.machines',
+        hint: 'If it is permanently unavailable, continue without it. Otherwise, undo the setup.',
+      },
+    )
+  }
+}
+
+const invalid = (message: string, field: string): AppError =>
+  new AppError('input.invalid', message, { field })

@@ -1,0 +1,116 @@
+// Deploys the newest commit of a stack's repository without a plan review, if that is safe.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { StackPlan } from '../../../shared/model/stack.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { deployPlan } from './deployStack.ts'
+import { followedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
+import { checkUnattendedPlan, deployBlockedError } from './unattendedChecks.ts'
+import type { StackActionTools } from './stackActionTools.ts'
+
+type DeployNewestAction = ActionOf<'stack.deployNewest'>
+
+/**
+ * Throws planning and deploy errors, or `stack.blocked` if the plan removes a service or needs manual review.
+ */
+export async function deployNewest(
+  engine: Engine,
+  action: DeployNewestAction,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const { stack } = action
+  const { stacks, logins } = tools
+  const request = { connectionId: tools.connection.id, stack }
+  const isUnattended = tools.caller.ruleId !== undefined
+  const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
+  const history = stacks.revisions.list(swarmId, stack)
+  const last = history[0] ?? getLastGitRevision(history, stack)
+  const { source, dropsEdits } = await readNewestFiles(
+    history,
+    { ...request, from: action.from },
+    stacks.git,
+    signal,
+  )
+  if (isUnattended && dropsEdits)
+    throw deployBlockedError(
+      stack,
+      'editsUnknown',
+      `its files were edited in Swarmdeck, and the repository no longer has the deployed commit to merge the edits from.`,
+    )
+  // Cloning can take minutes, so the cluster state is read again.
+  const state = await tools.clusterState(signal)
+  const pending = await planNewest(
+    { engine, state, logins, stacks },
+    { ...request, source, isUnattended },
+    signal,
+  )
+  try {
+    // Do not recreate a removed stack. Check the plan, which is more current than the cached cluster state.
+    if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
+      throw stackRemovedError(stack)
+    if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)
+      throw new AppError(
+        'engine.conflict',
+        `${stack} was deployed while its newest commit was being planned.`,
+        {
+          hint: 'Check the stack’s history, then try again.',
+        },
+      )
+    assertNoRemovals(pending.plan)
+    if (isUnattended) checkUnattendedPlan(pending, [last, ...history.slice(1)], state)
+  } catch (error) {
+    stacks.plans.drop(pending.plan.id)
+    throw error
+  }
+  const accepted = await deployPlan(engine, pending, action, tools, signal)
+  return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pending.plan)] }
+}
+
+const stackRemovedError = (stack: string): AppError =>
+  new AppError('engine.notFound', `${stack} has no services because it was removed.`, {
+    hint: 'Deploy it from its history to bring it back.',
+  })
+
+function assertNoRemovals({ stack, items }: StackPlan): void {
+  const removed = items.filter(({ verb }) => verb === 'remove').map(({ name }) => name)
+  if (removed.length === 0) return
+  throw new AppError('stack.blocked', `The newest files of ${stack} would remove ${formatList(removed)}.`, {
+    hint: 'Review the plan, and deploy it manually if this is intended.',
+  })
+}
+
+const describeRevertedDrift = ({ items }: StackPlan): string[] =>
+  items.flatMap(({ name, fields }) => {
+    const changed = fields.filter(({ drift }) => drift)
+    const descriptions = changed.map(
+      (field) => `${field.name} (${field.now ?? 'removed'} → ${field.after ?? 'removed'})`,
+    )
+    return descriptions.length === 0 ? [] : [`Reverted manual changes to ${name}: ${descriptions.join('; ')}`]
+  })
+
+/** Does not read the repository, because previews refresh every few seconds. */
+export async function deployNewestPreview(
+  { stack, from }: DeployNewestAction,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<Omit<ActionPreview, 'asOf'>> {
+  const { info } = await tools.clusterState(signal)
+  const git = followedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
+  return {
+    title: `Deploy the newest commit of ${stack}?`,
+    intro: `Plans and deploys the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
+    consequences: [
+      consequence('ok', 'Only services that the files change are updated.', ''),
+      consequence('idle', 'Nothing is deployed if the files have errors or would remove a service.', ''),
+    ],
+    commands: [],
+    confirm: `Deploy ${stack}`,
+    destructive: false,
+    typedName: null,
+    note: 'You can undo this by rolling back to the previous revision.',
+  }
+}

@@ -1,0 +1,133 @@
+// Reads and plans the newest commit of the repository that a stack was deployed from.
+import { AppError } from '../../../shared/errors.ts'
+import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
+import {
+  lastReadFromGit,
+  type GitLocation,
+  type GitOrigin,
+  type StackSource,
+} from '../../../shared/model/stack.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { withInheritedVariables } from './inheritedVariables.ts'
+import type { GitDeps } from '../../core/git/cloneGit.ts'
+import { fetchNewestFiles, type NewestFiles } from './files/fetchNewestFiles.ts'
+import { readRepository } from './files/readRepository.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+import { planSource, type PlanRequest, type PlanContext } from './planSource.ts'
+import type { StoredRevision } from './revisionTable.ts'
+
+/** Used to keep a new commit from recreating a removed stack. */
+export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
+  [...services.values()].some((service) => service.stack === stack)
+
+export interface GitRevision extends StoredRevision {
+  readonly git: GitOrigin
+}
+
+/** Errors: `stack.revisionNotFound` if the last deploy did not come from a repository. */
+export function getLastGitRevision(history: readonly StoredRevision[], stack: string): GitRevision {
+  const [newest] = history
+  const git = newest?.document.source.git
+  if (newest === undefined || git === undefined)
+    throw new AppError('stack.revisionNotFound', `${stack} was not deployed from a repository.`, {
+      hint: 'Deploy it from a Git repository first.',
+    })
+  return { ...newest, git }
+}
+
+interface NewestRequest {
+  readonly connectionId: string
+  readonly stack: string
+  /** Overrides the stack's repository URL, branch or path. */
+  readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
+}
+
+/** The location to read the newest files from. Errors: `stack.revisionNotFound`. */
+export function followedLocation(
+  history: readonly StoredRevision[],
+  { stack, from }: Pick<NewestRequest, 'stack' | 'from'>,
+): GitLocation {
+  const followed = lastReadFromGit(history.map(({ document }) => document.source))
+  const url = from?.url ?? followed?.url ?? getLastGitRevision(history, stack).git.url
+  return { url, ref: from?.ref ?? followed?.ref ?? '', path: from?.path ?? followed?.path ?? '' }
+}
+
+/**
+ * Reads the latest commit's files and applies the edits and variables of the last deploy.
+ * Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`.
+ */
+export async function readNewestFiles(
+  history: readonly StoredRevision[],
+  request: NewestRequest,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<NewestFiles> {
+  const location = followedLocation(history, request)
+  const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
+  const { git } = document.source
+  if (git === undefined) {
+    // This is the stack's first deploy from Git, so keep only its variables.
+    const { source } = await readRepository(location, deps, signal)
+    return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
+  }
+  const before = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
+  return fetchNewestFiles(before, location, deps, signal)
+}
+
+export async function readNewestSource(
+  context: PlanContext,
+  request: NewestRequest,
+  signal: AbortSignal,
+): Promise<StackSource> {
+  const { stacks, state } = context
+  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const { source } = await readNewestFiles(history, request, stacks.git, signal)
+  return renameChangedObjects(context, request, source, signal)
+}
+
+/** Renames secrets and configs whose content has changed, because Docker cannot update them. */
+export async function renameChangedObjects(
+  context: PlanContext,
+  { connectionId, stack }: NewestRequest,
+  source: StackSource,
+  signal: AbortSignal,
+): Promise<StackSource> {
+  const { stacks } = context
+  const resolved = withInheritedVariables(source, stacks)
+  try {
+    const planRequest = { connectionId, stack, ...resolved, prune: false, resolveImage: 'never' } as const
+    const { plan } = await planSource(context, planRequest, signal)
+    stacks.plans.drop(plan.id)
+    const names = plan.findings.flatMap(({ newName }) => newName ?? [])
+    return names.reduce((files, name) => renameFileObject(files, name) ?? files, source)
+  } catch (error) {
+    // The real plan reports these errors later.
+    if (error instanceof AppError && error.code === 'compose.invalid') return source
+    throw error
+  }
+}
+
+/** Enables pruning only if the new files remove a service that the last deploy included. */
+export async function planNewest(
+  context: PlanContext,
+  request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
+  signal: AbortSignal,
+): Promise<PendingPlan> {
+  const { stacks, state } = context
+  const [last] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const resolved = withInheritedVariables(
+    await renameChangedObjects(context, request, request.source, signal),
+    stacks,
+  )
+  const createPlan = (prune: boolean): Promise<PendingPlan> =>
+    planSource(
+      context,
+      { ...request, ...resolved, prune, resolveImage: last?.document.plan?.resolveImage ?? 'always' },
+      signal,
+    )
+  const pending = await createPlan(true)
+  if (pending.removed.some(({ name }) => Object.hasOwn(last?.document.digests ?? {}, name))) return pending
+  if (pending.removed.length === 0) return pending
+  stacks.plans.drop(pending.plan.id)
+  return createPlan(false)
+}

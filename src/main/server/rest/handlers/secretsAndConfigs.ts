@@ -1,0 +1,135 @@
+// Secrets and configs. Responses never include the value of a secret.
+import { z } from 'zod'
+import { action } from '../../../../shared/actions/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { ObjectKind } from '../../../../shared/model/swarmObject.ts'
+import type { Json } from '../../../../shared/util/json.ts'
+import { actionFields } from '../routeMappings.ts'
+import { atField, operationQuery, runAction } from '../operation.ts'
+import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+/** A config holds up to 1000 KiB, and base64 or JSON escapes make it longer. */
+const MAX_BODY_BYTES = 4 * MIB
+/** Rotation can take a long time, because services are updated one at a time. */
+const ROTATION_WAIT_SECONDS = 15 * 60
+
+/** The ways to supply a value. They are converted to the action's `data` field and validated there. */
+const valueFields = {
+  text: z.string().optional(),
+  base64: z.string().optional(),
+  generate: z
+    .union([z.literal(true), z.number(), z.looseObject({ length: z.number().optional() })])
+    .optional(),
+}
+
+export const create = (kind: ObjectKind): Handler => ({
+  query: operationQuery,
+  body: z.object({ ...actionFields(`${kind}.create`, 'data'), ...valueFields }),
+  maxBodyBytes: MAX_BODY_BYTES,
+  status: 201,
+  async run(request) {
+    const { body } = request
+    try {
+      const value = hasDriver(kind, body) ? { from: 'hidden' } : readValue(body)
+      const rest = without(body, 'text', 'base64', 'generate')
+      return data(
+        await runAction(request, parseInput(action, { ...rest, kind: `${kind}.create`, data: value })),
+      )
+    } catch (error) {
+      throw toRestError(body, error)
+    }
+  },
+})
+
+export const rotate = (kind: ObjectKind): Handler => ({
+  query: operationQuery,
+  body: z.object({
+    ...actionFields(`${kind}.rotate`, kind, 'data'),
+    ...valueFields,
+    version: z.string().optional(),
+  }),
+  maxBodyBytes: MAX_BODY_BYTES,
+  async run(request) {
+    const { body, param } = request
+    try {
+      const value =
+        body['version'] === undefined ? readValue(body) : { from: 'version', name: readVersion(body) }
+      const rest = without(body, 'text', 'base64', 'generate', 'version')
+      const input = { ...rest, kind: `${kind}.rotate`, [kind]: param(kind), data: value }
+      return data(await runAction(request, parseInput(action, input), ROTATION_WAIT_SECONDS))
+    } catch (error) {
+      throw toRestError(body, error)
+    }
+  },
+})
+
+export const remove = (kind: ObjectKind): Handler => ({
+  query: operationQuery,
+  async run(request) {
+    const input = parseInput(action, { kind: `${kind}.remove`, [`${kind}s`]: [request.param(kind)] })
+    return data(await runAction(request, input))
+  },
+})
+
+export const getConfig: Handler = {
+  query: connectionQuery,
+  async run(request) {
+    const { client, signal, param } = request
+    const input = { connectionId: await resolveConnection(request), config: param('config') }
+    const [config, { base64 }] = await Promise.all([
+      client.configs.get(input, { signal }),
+      client.configs.read(input, { signal }),
+    ])
+    return data({ ...config, base64 })
+  },
+}
+
+/** Requires exactly one of `text`, `base64` and `generate`. */
+function readValue({ text, base64, generate }: Json): unknown {
+  const given = [text, base64, generate].filter((each) => each !== undefined)
+  if (given.length > 1) {
+    throw new AppError('input.invalid', 'Specify only one of text, base64 or generate.', { field: 'text' })
+  }
+  if (text !== undefined) return { from: 'text', text }
+  if (base64 !== undefined) return { from: 'base64', text: base64 }
+  if (generate === undefined) {
+    throw new AppError('input.invalid', 'The value is missing. Specify text, base64 or generate.', {
+      field: 'text',
+    })
+  }
+  const options = typeof generate === 'number' ? { length: generate } : generate
+  return { ...(typeof options === 'object' ? options : {}), from: 'generated' }
+}
+
+/** Returns `version`, and rejects a request that also supplies a new value. */
+function readVersion({ version, text, base64, generate }: Json): unknown {
+  if ([text, base64, generate].every((each) => each === undefined)) return version
+  throw new AppError('input.invalid', 'Specify either an existing version or a new value, not both.', {
+    field: 'version',
+  })
+}
+
+/** Whether a secret driver supplies the value. Throws for a config, or if the request also has a value. */
+function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): boolean {
+  if (driver === undefined) return false
+  if (kind === 'config')
+    throw new AppError('input.invalid', 'Only secrets have a driver.', { field: 'driver' })
+  if ([text, base64, generate].every((each) => each === undefined)) return true
+  throw new AppError(
+    'input.invalid',
+    'The driver supplies the value. Specify either a driver or a value, not both.',
+    { field: 'driver' },
+  )
+}
+
+/** Reports an invalid value at the field that the request used. */
+function toRestError(body: Json, error: unknown): unknown {
+  if (!(error instanceof AppError) || error.field === undefined) return error
+  const field = body['base64'] !== undefined ? 'base64' : body['generate'] !== undefined ? 'generate' : 'text'
+  return atField(error, error.field.replace(/^(?:action\.)?data(?:\.text)?/, field))
+}
+
+const without = (body: Json, ...names: readonly string[]): Json =>
+  Object.fromEntries(Object.entries(body).filter(([name]) => !names.includes(name)))

@@ -1,0 +1,39 @@
+// Returns the latest item of an RPC stream, which stays open while the component is mounted.
+import { useEffect, useState } from 'react'
+import type { AppErrorData } from '../../shared/errors.ts'
+import { useApi } from './ApiProvider.tsx'
+import { followStream } from './followStream.ts'
+
+export interface LatestStreamItem<T> {
+  /** null until the first item. */
+  readonly value: T | null
+  /** The last error. `value` keeps the previous item. */
+  readonly error: AppErrorData | null
+}
+
+interface StreamState<T> extends LatestStreamItem<T> {
+  /** Identifies the source stream, so that values from a previous stream are ignored. */
+  readonly source: unknown
+}
+
+/** @param open must be stable (use `useCallback`), because a new function opens a new stream */
+export function useLatestStreamItem<T>(open: (signal: AbortSignal) => AsyncIterable<T>): LatestStreamItem<T> {
+  const { wire } = useApi()
+  const [state, setState] = useState<StreamState<T>>({ source: open, value: null, error: null })
+  useEffect(
+    () =>
+      followStream<T>({
+        wire,
+        open,
+        onItem: (value) => setState({ source: open, value, error: null }),
+        onError: (error) =>
+          setState((previous) => ({
+            source: open,
+            value: previous.source === open ? previous.value : null,
+            error,
+          })),
+      }),
+    [wire, open],
+  )
+  return state.source === open ? state : { value: null, error: null }
+}

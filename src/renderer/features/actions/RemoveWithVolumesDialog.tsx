@@ -1,0 +1,126 @@
+// Removes a stack or an app, and optionally its volumes. Volumes appear as their nodes respond.
+import { Checkbox } from '@mantine/core'
+import { useEffect, useMemo, useState } from 'react'
+import type { Client } from '../../../shared/contract/index.ts'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useLiveCluster } from '../../api/cluster.ts'
+import { formatList } from '../../ui/format.ts'
+import typography from '../../ui/typography.module.css'
+import classes from '../stacks/StackPage.module.css'
+import { ActionForm } from './ActionForm.tsx'
+
+type Remove = Extract<ActionInput, { readonly kind: 'stack.remove' | 'app.remove' }>
+
+export interface RemoveWithVolumesDialogProps {
+  readonly connectionId: string
+  readonly action: Remove
+  readonly onTitle: (title: string) => void
+  readonly onClose: () => void
+}
+
+interface VolumeOption {
+  readonly key: string
+  readonly node: string
+  readonly hostname: string
+  readonly name: string
+}
+
+export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWithVolumesDialogProps) {
+  const { connectionId } = common
+  const inventory = useVolumes(connectionId)
+  const [selectedKeys, setSelectedKeys] = useState<readonly string[]>([])
+  const service = useLiveCluster(connectionId)
+    ?.get()
+    .services.find(({ name }) => name === nameOf(removal))
+  const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
+  // A preview environment's own volumes are always removed.
+  const volumeOptions = useMemo(
+    () =>
+      volumesOf(inventory, removal).filter(
+        ({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name),
+      ),
+    [inventory, removal, isPreview],
+  )
+  const actions = useMemo<readonly [Remove]>(
+    () => [
+      {
+        ...removal,
+        volumes: volumeOptions.flatMap(({ key, node, name }) =>
+          selectedKeys.includes(key) ? [{ node, name }] : [],
+        ),
+      },
+    ],
+    [removal, volumeOptions, selectedKeys],
+  )
+  const failedNodes = inventory?.nodes.filter((node) => node.state === 'failed') ?? []
+  return (
+    <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(removal)}`} hasField={false}>
+      {volumeOptions.length > 0 && (
+        <fieldset className={classes.volumes}>
+          <legend>Volumes to remove with their data</legend>
+          {volumeOptions.map(({ key, hostname, name }) => (
+            <Checkbox
+              key={key}
+              label={`${name} on ${hostname}`}
+              checked={selectedKeys.includes(key)}
+              onChange={(event) => {
+                const { checked } = event.currentTarget
+                setSelectedKeys((last) => (checked ? [...last, key] : last.filter((each) => each !== key)))
+              }}
+            />
+          ))}
+        </fieldset>
+      )}
+      {inventory !== null && !inventory.ended && (
+        <p className={typography.note}>Loading volumes from the nodes.</p>
+      )}
+      {failedNodes.length > 0 && (
+        <p className={typography.note}>
+          Volumes on {formatList(failedNodes.map((node) => node.hostname))} could not be listed and will not
+          be removed.
+        </p>
+      )}
+    </ActionForm>
+  )
+}
+
+const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
+
+/** A volume belongs to an app only if no other service mounts it. */
+function belongsToTarget({ stack, services }: Volume, action: Remove): boolean {
+  if (action.kind === 'stack.remove') return stack === action.stack
+  const { app } = action
+  return services.length > 0 && services.every(({ name }) => name === app || name === `${app}-next`)
+}
+
+function volumesOf(inventory: VolumeInventory | null, action: Remove): readonly VolumeOption[] {
+  const owned = inventory?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
+  return owned.flatMap(({ name, on }) =>
+    on.map(({ nodeId, hostname }) => ({ key: `${nodeId} ${name}`, node: nodeId, hostname, name })),
+  )
+}
+
+/** Updates as nodes respond. Null before the first response, or if the request fails. */
+function useVolumes(connectionId: string): VolumeInventory | null {
+  const client = useClient()
+  const [inventory, setInventory] = useState<VolumeInventory | null>(null)
+  useEffect(() => {
+    const stop = new AbortController()
+    // If listing the volumes fails, the dialog still works but has no volumes to select.
+    watchVolumes(client, connectionId, stop.signal, setInventory).catch(() => {})
+    return () => stop.abort()
+  }, [client, connectionId])
+  return inventory
+}
+
+async function watchVolumes(
+  client: Client,
+  connectionId: string,
+  signal: AbortSignal,
+  onInventory: (inventory: VolumeInventory) => void,
+): Promise<void> {
+  for await (const next of client.volumes.read({ connectionId }, { signal })) onInventory(next)
+}

@@ -1,0 +1,61 @@
+// Configures the always-on host. The connection is tested before it is saved.
+import { Modal } from '@mantine/core'
+import { useQueryClient } from '@tanstack/react-query'
+import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
+import type { ConnectionDraft } from '../../../shared/model/connection.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { keys } from '../../api/queries.ts'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import type { SubmitHandler } from '../../ui/form/useFormState.ts'
+import { emptyForm, formOf, readForm } from '../connections/connectionForm.ts'
+import { EndpointFields } from '../connections/EndpointFields.tsx'
+import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
+import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
+import { useEndpointForm } from '../connections/useEndpointForm.ts'
+
+interface AttachHostDialogProps {
+  readonly current: AlwaysOnHost | null
+  readonly onClose: () => void
+}
+
+export function AttachHostDialog({ current, onClose }: AttachHostDialogProps) {
+  const client = useClient()
+  const cache = useQueryClient()
+  const secretStorageNote = useSecretStorageNote()
+  const form = useEndpointForm(
+    current === null
+      ? emptyForm()
+      : formOf({ name: current.name, readOnly: false, endpoint: current.endpoint }),
+    (values) => readForm({ ...values, name: 'host' }, current?.endpoint),
+  )
+  const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
+    cache.setQueryData(keys.alwaysOn, await client.alwaysOn.attach({ endpoint }, { signal }))
+    void cache.invalidateQueries({ queryKey: keys.app })
+    onClose()
+  }
+  const hostKey = form.unknownHostKey
+  if (hostKey !== null)
+    return (
+      <VerifyHostKeyDialog
+        name={hostKey.host}
+        hostKey={hostKey}
+        onClose={() => form.setFailure(null)}
+        onTrusted={() => form.submit(save)}
+      />
+    )
+  return (
+    <Modal opened onClose={onClose} title="Choose the always-on host" size={560} withCloseButton={false}>
+      <DialogForm
+        form={form}
+        onSubmit={save}
+        onCancel={onClose}
+        submitLabel="Connect"
+        intro="A server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that Swarmdeck can read the service’s access token."
+        errorTitle="The host was not saved."
+        note={secretStorageNote}
+      >
+        <EndpointFields {...form.endpointProps} secretKnown={current !== null} hasEngine={false} autoFocus />
+      </DialogForm>
+    </Modal>
+  )
+}

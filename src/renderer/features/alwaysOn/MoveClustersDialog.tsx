@@ -1,0 +1,262 @@
+// Previews the move of each cluster and its rules to the always-on host, then moves them one at a time.
+import { Button, Checkbox } from '@mantine/core'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useRef, useState } from 'react'
+import type { Client } from '../../../shared/contract/index.ts'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useOperations } from '../../api/cluster.ts'
+import { errorData } from '../../api/followStream.ts'
+import { keys } from '../../api/queries.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { formatPlural } from '../../ui/format.ts'
+import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import type { DialogControl } from '../../ui/openDialog.tsx'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+import { operationStatus } from '../operations/operationStatus.ts'
+import { OperationSteps } from '../operations/OperationSteps.tsx'
+import { HEARTBEAT_KEY } from './HeartbeatPanel.tsx'
+import classes from './AlwaysOn.module.css'
+
+type Outcome = { readonly operationId: string } | { readonly error: AppErrorData }
+
+interface MoveClustersDialogProps {
+  /** The host's name. */
+  readonly host: string
+  readonly control: DialogControl
+}
+
+export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
+  const client = useClient()
+  const cache = useQueryClient()
+  const plans = useQuery({
+    queryKey: [...keys.alwaysOn, 'plan'],
+    queryFn: ({ signal }) => client.alwaysOn.plan(undefined, { signal }),
+    staleTime: Infinity,
+    gcTime: 0,
+    retry: false,
+  })
+  const [deselected, setDeselected] = useState<ReadonlySet<string>>(new Set())
+  const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map())
+  const [phase, setPhase] = useState<'choosing' | 'moving' | 'stopping' | 'done'>('choosing')
+  const [withHeartbeat, setWithHeartbeat] = useState(true)
+  const stop = useRef(new AbortController())
+  const selected = (plans.data ?? []).filter((each) => canMove(each) && !deselected.has(each.connectionId))
+
+  const move = async () => {
+    const { signal } = stop.current
+    control.setLocked(true)
+    setPhase('moving')
+    for (const { connectionId } of selected) {
+      if (signal.aborted) break
+      const show = (outcome: Outcome) => setOutcomes((before) => new Map(before).set(connectionId, outcome))
+      try {
+        const action = { kind: 'alwaysOn.move', heartbeat: withHeartbeat } as const
+        const { id } = await client.actions.run({ connectionId, action })
+        show({ operationId: id })
+        await waitForOperation(client, id, signal)
+      } catch (error) {
+        show({ error: errorData(error) })
+      }
+    }
+    setPhase('done')
+    control.setLocked(false)
+    await Promise.all([keys.audits, HEARTBEAT_KEY].map((queryKey) => cache.invalidateQueries({ queryKey })))
+  }
+  return (
+    <div className={classes.content}>
+      <p>
+        {host} connects to these clusters and runs their rules, even while this computer is off. The clusters
+        also stay here. Passwords and variables are sent over SSH, and stored encrypted on {host}.
+      </p>
+      {plans.isPending && <LoadingRows label={`Checking ${host}`} rows={3} />}
+      {plans.isError && <ErrorNotice error={errorData(plans.error)} onRetry={() => void plans.refetch()} />}
+      {plans.data?.length === 0 && <p>There is no cluster to move.</p>}
+      <ul className={classes.moves} aria-label="Clusters">
+        {plans.data?.map((plan) => (
+          <li key={plan.connectionId}>
+            <Checkbox
+              label={plan.name}
+              description={!outcomes.has(plan.connectionId) && <MoveSummary plan={plan} host={host} />}
+              checked={canMove(plan) && !deselected.has(plan.connectionId)}
+              disabled={!canMove(plan) || phase !== 'choosing'}
+              onChange={({ currentTarget: { checked } }) => {
+                const next = new Set(deselected)
+                if (checked) next.delete(plan.connectionId)
+                else next.add(plan.connectionId)
+                setDeselected(next)
+              }}
+            />
+            <Result outcome={outcomes.get(plan.connectionId)} />
+          </li>
+        ))}
+      </ul>
+      {phase === 'choosing' && selected.length > 0 && (
+        <Notifications
+          plans={selected}
+          host={host}
+          heartbeat={withHeartbeat}
+          onHeartbeat={setWithHeartbeat}
+        />
+      )}
+      <div className={classes.footer}>
+        {phase === 'choosing' && (
+          <>
+            <Button variant="default" size="md" onClick={control.close}>
+              Cancel
+            </Button>
+            <Button size="md" disabled={selected.length === 0} onClick={() => void move()}>
+              Move {formatPlural(selected.length, 'cluster')}
+            </Button>
+          </>
+        )}
+        {(phase === 'moving' || phase === 'stopping') && (
+          <Button
+            variant="default"
+            size="md"
+            loading={phase === 'stopping'}
+            onClick={() => {
+              setPhase('stopping')
+              stop.current.abort()
+            }}
+          >
+            Stop
+          </Button>
+        )}
+        {phase === 'done' && (
+          <Button size="md" onClick={control.close}>
+            Done
+          </Button>
+        )}
+      </div>
+    </div>
+  )
+}
+
+/** Waits for the operation to finish. If `signal` aborts, asks the operation to stop and keeps waiting. */
+async function waitForOperation(client: Client, operationId: string, signal: AbortSignal): Promise<void> {
+  const stop = () => void client.actions.detach({ operationId }).catch(notifyError)
+  if (signal.aborted) stop()
+  signal.addEventListener('abort', stop)
+  try {
+    for await (const { reset, operations, removed } of client.actions.watch()) {
+      const operation = operations.find(({ id }) => id === operationId)
+      if (operation === undefined ? reset || removed.includes(operationId) : operation.state !== 'running')
+        return
+    }
+  } finally {
+    signal.removeEventListener('abort', stop)
+  }
+}
+
+const canMove = (plan: AlwaysOnMove): boolean => {
+  const { obstacle, isThere, heartbeat, rules, stacks, gitLogins, registryLogins, channels } = plan
+  const lists = [rules, stacks, gitLogins, registryLogins, channels, plan.alertRules]
+  return obstacle === null && (!isThere || heartbeat === 'moves' || lists.some(({ length }) => length > 0))
+}
+
+interface NotificationsProps {
+  readonly plans: readonly AlwaysOnMove[]
+  readonly host: string
+  readonly heartbeat: boolean
+  readonly onHeartbeat: (moves: boolean) => void
+}
+
+/** Channels, alert rules and the heartbeat are shared by all clusters, so they are shown once. */
+function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsProps) {
+  const [first] = plans
+  if (first === undefined) return null
+  const joinNames = (key: 'channels' | 'alertRules' | 'keptAlertRules'): string =>
+    [...new Set(plans.flatMap((plan) => plan[key]))].join(', ')
+  const lines = [
+    joinNames('channels') &&
+      `Webhooks that are copied: ${joinNames('channels')}. They also stay here, so both machines report a cluster’s alerts while this computer is on.`,
+    joinNames('alertRules') && `Alert rules that are copied: ${joinNames('alertRules')}.`,
+    joinNames('keptAlertRules') && `${host} keeps its own settings for: ${joinNames('keptAlertRules')}.`,
+    ...first.localChannels.map(({ name, why }) => `Only on this computer: ${name} (${why}).`),
+    first.heartbeat === 'hostHasOwn' && `The heartbeat stays here, because ${host} has its own.`,
+    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL points to this computer.',
+    first.heartbeat === 'none' && `To learn when ${host} itself stops, set a heartbeat in its settings.`,
+  ].filter(Boolean)
+  return (
+    <section className={classes.notifications} aria-label="Notifications">
+      <strong>Notifications</strong>
+      {lines.length > 0 && <p className={classes.effects}>{lines.join('\n')}</p>}
+      {first.heartbeat === 'moves' && (
+        <Checkbox
+          label="Move the heartbeat"
+          description={`${host} sends it instead of this computer, so your monitor reports when ${host} is down.`}
+          checked={heartbeat}
+          onChange={({ currentTarget }) => onHeartbeat(currentTarget.checked)}
+        />
+      )}
+      {plans.some(({ notifies }) => !notifies) && (
+        <div className={classes.notice} role="alert">
+          <StatusGlyph status="warn" size={14} />
+          <span>
+            Nobody will be notified when a rule fails on {host}. Add a webhook for “Automation failed” on the
+            Alerts page, here before the move or on {host} afterward.
+          </span>
+        </div>
+      )}
+    </section>
+  )
+}
+
+function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly host: string }) {
+  const {
+    obstacle,
+    isThere,
+    rules,
+    staying,
+    stacks,
+    gitLogins,
+    registryLogins,
+    destinations,
+    passwords,
+    logins,
+  } = plan
+  if (obstacle !== null) return <>{obstacle}.</>
+  const effects = [
+    isThere ? `${host} already has this cluster.` : 'The cluster is added to the host.',
+    rules.length > 0 && `Rules that move to the host: ${rules.join(', ')}.`,
+    stacks.length > 0 &&
+      `Stacks that are copied, with their files, variables and history: ${stacks.join(', ')}.`,
+    gitLogins.length > 0 && `Git credentials that are copied: ${gitLogins.join(', ')}.`,
+    registryLogins.length > 0 && `Registry credentials that are copied: ${registryLogins.join(', ')}.`,
+    destinations.length > 0 &&
+      `Backup destinations that are copied, with their credentials and passphrases: ${destinations.join(', ')}.`,
+    !isThere && passwords && 'Its passwords are copied.',
+    !isThere &&
+      logins.length > 0 &&
+      `The SSH key of ${host} is added to ${logins.join(', ')}, and on all nodes.`,
+    ...staying.map(({ name, why }) => `“${name}” stays here: ${why}`),
+  ]
+  return <span className={classes.effects}>{effects.filter(Boolean).join('\n')}</span>
+}
+
+function Result({ outcome }: { readonly outcome: Outcome | undefined }) {
+  const operations = useOperations()
+  if (outcome === undefined) return null
+  if ('error' in outcome) return <ErrorNotice error={outcome.error} />
+  const operation = operations.find(({ id }) => id === outcome.operationId)
+  if (operation === undefined) return null
+  const { state, detail, error } = operation
+  return (
+    <div className={classes.result}>
+      <OperationSteps operation={operation} />
+      {state === 'failed' && error !== null ? (
+        <ErrorNotice error={error} />
+      ) : (
+        state !== 'running' && (
+          <div className={classes.notice}>
+            <StatusGlyph status={operationStatus(operation).status} size={14} />
+            <span>{detail}</span>
+          </div>
+        )
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,51 @@
+// Previews the steps of creating the app, based on the current cluster state.
+import type { AppErrorData } from '../../../../shared/errors.ts'
+import type { ActionPreview } from '../../../../shared/model/operation.ts'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { hexagonPath } from '../../../ui/hexagon.ts'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { Panel } from '../../../ui/Panel.tsx'
+import classes from './NewApp.module.css'
+
+export interface DeployPreviewPanelProps {
+  /** Whether the form is complete enough for a preview. */
+  readonly isKnown: boolean
+  readonly preview: ActionPreview | null
+  readonly error: AppErrorData | null
+}
+
+export function DeployPreviewPanel({ isKnown, preview, error }: DeployPreviewPanelProps) {
+  return (
+    <Panel title="What will happen">
+      {error !== null ? (
+        <ErrorNotice error={error} />
+      ) : !isKnown && preview === null ? (
+        <p className={classes.faint}>Enter a repository. Each step is listed here before anything is done.</p>
+      ) : preview === null ? (
+        <LoadingRows label="Computing what would happen" rows={3} />
+      ) : (
+        <ol className={classes.steps} aria-label="What will happen">
+          {preview.consequences.map(({ text, detail }, index) => (
+            <li key={text}>
+              <svg width="22" height="24" viewBox="0 0 22 24" aria-hidden="true">
+                <path d={hexagonPath(11, 12, 10.4)} />
+                <text x="11" y="16" textAnchor="middle">
+                  {index + 1}
+                </text>
+              </svg>
+              <div>
+                <b>{text.replace(/\.$/, '')}</b>
+                {detail !== '' && <p>{detail}</p>}
+              </div>
+            </li>
+          ))}
+        </ol>
+      )}
+      {preview !== null && error === null && (
+        <p className={classes.foot}>
+          Nothing else changes. Removing the app undoes these steps but keeps its data.
+        </p>
+      )}
+    </Panel>
+  )
+}

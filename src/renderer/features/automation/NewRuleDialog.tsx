@@ -1,0 +1,67 @@
+// The New rule dialog. After the user picks an action, service and backup actions open their own dialog, and
+// all other actions open the rule editor.
+import { useState } from 'react'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { ActionDialog } from '../actions/useActionDialog.tsx'
+import { BackUpDialog } from '../backups/BackUpDialog.tsx'
+import { ActionPicker } from './ActionPicker.tsx'
+import { Autofocus, RuleEditor, RULE_DIALOG_WIDTH } from './RuleEditor.tsx'
+import type { RuleChoice } from './ruleChoices.ts'
+import { RuleName } from './useSaveAsRule.tsx'
+import { InitialTrigger } from './useTrigger.ts'
+
+interface NewRuleDialogProps {
+  readonly cluster: ClusterSnapshot
+  /** The label of the preselected action. */
+  readonly initial?: string
+  readonly followedStacks?: readonly string[]
+}
+
+export const openNewRule = (props: NewRuleDialogProps): void =>
+  openDialog('New rule', (control) => <NewRuleDialog {...props} control={control} />, RULE_DIALOG_WIDTH)
+
+function NewRuleDialog({ control, ...props }: NewRuleDialogProps & { readonly control: DialogControl }) {
+  const [picked, setPicked] = useState<{ readonly choice: RuleChoice; readonly target: string } | null>(null)
+  if (picked === null)
+    return (
+      <ActionPicker
+        {...props}
+        onPick={(choice, target) => setPicked({ choice, target })}
+        onCancel={control.close}
+      />
+    )
+  const { choice, target } = picked
+  const { cluster } = props
+  const connectionId = cluster.connection.id
+  const action = choice.create(target)
+  const name = choice.name?.(choice.targets?.options.find(({ value }) => value === target)?.label ?? target)
+  return (
+    <InitialTrigger value={choice.trigger ?? 'schedule'}>
+      <Autofocus>
+        {action.kind === 'backup.create' ? (
+          <BackUpDialog
+            connectionId={connectionId}
+            selection={{ kind: 'sources', sources: [] }}
+            control={control}
+          />
+        ) : 'service' in action ? (
+          <RuleName value={name ?? null}>
+            <ActionDialog
+              connectionId={connectionId}
+              actions={[action]}
+              onTitle={control.setTitle}
+              onClose={control.close}
+            />
+          </RuleName>
+        ) : (
+          <RuleEditor
+            rule={{ name: name ?? choice.label, actions: [action] }}
+            cluster={cluster}
+            control={control}
+          />
+        )}
+      </Autofocus>
+    </InitialTrigger>
+  )
+}

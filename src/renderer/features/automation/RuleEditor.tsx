@@ -1,0 +1,448 @@
+// The rule editor. Changes stay in a local draft, even while an action's dialog is open, until the user saves.
+import { ActionIcon, Button, Input, SegmentedControl, Select, TextInput } from '@mantine/core'
+import { useWindowEvent } from '@mantine/hooks'
+import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
+import { useMutation } from '@tanstack/react-query'
+import { useEffect, useEffectEvent, useRef, useState, type FormEvent, type ReactNode } from 'react'
+import { z } from 'zod'
+import { commandLine, type Action } from '../../../shared/actions/index.ts'
+import {
+  automationRule,
+  type AutomationDraft,
+  type AutomationState,
+} from '../../../shared/model/automation.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import { errorData } from '../../api/followStream.ts'
+import { CommandLine } from '../../ui/CommandLine.tsx'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
+import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { ActionDialog } from '../actions/useActionDialog.tsx'
+import { BackUpDialog } from '../backups/BackUpDialog.tsx'
+import { ActionPicker } from './ActionPicker.tsx'
+import { stacksOf } from './ruleChoices.ts'
+import { applyEditedActions, validateStep, toSteps, type RuleStep } from './ruleSteps.ts'
+import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
+import { ApplyToRule } from './useSaveAsRule.tsx'
+import { InitialTrigger, useTrigger, type TriggerValues } from './useTrigger.ts'
+import { useTriggerKinds, TriggerFields } from './TriggerFields.tsx'
+import classes from './Automation.module.css'
+import dialog from '../../ui/DialogForm.module.css'
+
+/** A saved rule, or the initial values of a new rule. */
+export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
+  Partial<Pick<AutomationState, 'id' | 'when' | 'overlap' | 'nextAt'>>
+
+export const RULE_DIALOG_WIDTH = 600
+
+export const openRuleEditor = (rule: EditedRule, cluster: ClusterSnapshot): void =>
+  openDialog(
+    rule.id === undefined ? 'New rule' : 'Edit rule',
+    (control) => (
+      <InitialTrigger value="schedule">
+        <RuleEditor rule={rule} cluster={cluster} control={control} />
+      </InitialTrigger>
+    ),
+    RULE_DIALOG_WIDTH,
+  )
+
+const OVERLAP_OPTIONS = [
+  { value: 'skip', label: 'Skip this run' },
+  { value: 'wait', label: 'Run as soon as it has finished' },
+] as const
+
+/** Triggers that are only valid for a rule with a single action of the given `kind`. */
+const SPECIAL_TRIGGERS = [
+  {
+    value: 'load',
+    label: 'By load',
+    kind: 'service.scale',
+    error: 'A load rule must have exactly one action, which scales a service.',
+  },
+  {
+    value: 'commit',
+    label: 'On new commits',
+    kind: 'stack.deployNewest',
+    error: 'A rule for new commits deploys one stack and does nothing else.',
+  },
+] as const
+
+type Screen =
+  { readonly kind: 'rule' } | { readonly kind: 'add' } | { readonly kind: 'step'; readonly step: RuleStep }
+
+const nameField = z.object({ name: automationRule.shape.name })
+
+const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
+
+interface RuleEditorProps {
+  readonly rule: EditedRule
+  readonly cluster: ClusterSnapshot
+  readonly control: DialogControl
+}
+
+export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
+  const client = useClient()
+  const connectionId = cluster.connection.id
+  const [initialSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
+  const form = useFormState({
+    initial: { name: rule.name, overlap: rule.overlap, steps: initialSteps },
+    validate: (values) => validate(nameField, values),
+  })
+  const { name, overlap, steps } = form.values
+  const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
+  const [isSubmitted, setSubmitted] = useState(false)
+  const [isRemoving, setRemoving] = useState(false)
+  const triggerState = useTrigger(rule.when)
+  const [initialTrigger] = useState(triggerState.values)
+  const trigger = triggerState.values.kind
+  const actions = steps.flatMap((step) => step.actions)
+  // By default, a new rule handles every alert, including those that fire during a run.
+  const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
+
+  const save = useMutation({
+    mutationFn: async (when: AutomationDraft['when']) => {
+      const draft = { name, when, overlap: chosenOverlap, actions }
+      if (rule.id === undefined) {
+        await client.automation.add({ ...draft, connectionId, on: true })
+        return
+      }
+      // Send only the changed fields, to avoid overwriting concurrent edits.
+      const to = {
+        ...(name !== rule.name && { name }),
+        ...(!isSame(when, rule.when) && { when }),
+        ...(chosenOverlap !== rule.overlap && { overlap: chosenOverlap }),
+        ...(!isSame(actions, rule.actions) && { actions }),
+      }
+      if (Object.keys(to).length > 0) await client.automation.change({ id: rule.id, to })
+    },
+    onSuccess: control.close,
+  })
+  const remove = useMutation({
+    mutationFn: (id: string) => client.automation.remove({ id }),
+    onSuccess: control.close,
+  })
+  const changeSteps = (next: readonly RuleStep[]) => {
+    form.set({ steps: next })
+    save.reset()
+  }
+
+  const formRef = useRef<HTMLFormElement>(null)
+  const pendingFocusSelector = useRef<string | null>(null)
+  const returnToEditor = (focus: string) => {
+    pendingFocusSelector.current = focus
+    setScreen({ kind: 'rule' })
+  }
+  const leaveScreen = () =>
+    returnToEditor(screen.kind === 'step' ? `[data-settings="${screen.step.key}"], [data-add]` : '[data-add]')
+  useEffect(() => {
+    if (pendingFocusSelector.current === null) return
+    formRef.current?.querySelector<HTMLElement>(pendingFocusSelector.current)?.focus()
+    pendingFocusSelector.current = null
+  })
+  // Schedule parsing is debounced. If the user submits before it finishes, submit again once it has.
+  const isParsing = trigger === 'schedule' && triggerState.when === null && triggerState.error === null
+  const submitsWhenParsed = useRef(false)
+  useEffect(() => {
+    if (isParsing || !submitsWhenParsed.current) return
+    submitsWhenParsed.current = false
+    formRef.current?.requestSubmit()
+  }, [isParsing])
+  const isDirty =
+    name !== rule.name ||
+    overlap !== rule.overlap ||
+    !isSame(triggerState.values, initialTrigger) ||
+    !isSame(actions, rule.actions)
+  // Escape or a click outside must not discard the draft.
+  const isLocked = isDirty || screen.kind !== 'rule'
+  const mainTitle = rule.id === undefined ? 'New rule' : 'Edit rule'
+  const title =
+    screen.kind === 'rule'
+      ? mainTitle
+      : screen.kind === 'add'
+        ? 'Add an action'
+        : titleOf(screen.step, cluster)
+  const updateDialog = useEffectEvent((locked: boolean, text: string) => {
+    control.setLocked(locked)
+    control.setTitle(text)
+  })
+  useEffect(() => updateDialog(isLocked, title), [isLocked, title])
+  useWindowEvent(
+    'keydown',
+    ({ key, target }) => {
+      const closesDropdown = target instanceof Element && target.hasAttribute('data-mantine-stop-propagation')
+      if (key === 'Escape' && screen.kind !== 'rule' && !closesDropdown) leaveScreen()
+    },
+    true,
+  )
+
+  if (screen.kind === 'add')
+    return (
+      <ActionPicker
+        cluster={cluster}
+        isForExistingRule
+        onCancel={leaveScreen}
+        onPick={(choice, target) => {
+          const [step] = toSteps([choice.create(target)])
+          if (step === undefined) return
+          if (summaryOf(step.template) !== null) return setScreen({ kind: 'step', step })
+          changeSteps([...steps, step])
+          returnToEditor(`[data-step="${step.key}"] input, [data-add]`)
+        }}
+      />
+    )
+  if (screen.kind === 'step') {
+    const { step } = screen
+    return (
+      <StepDialog
+        rule={rule}
+        step={step}
+        cluster={cluster}
+        trigger={trigger}
+        onCancel={leaveScreen}
+        onApply={(edited) => {
+          const index = steps.indexOf(step)
+          changeSteps(
+            steps.toSpliced(index === -1 ? steps.length : index, 1, ...applyEditedActions(step, edited)),
+          )
+          leaveScreen()
+        }}
+      />
+    )
+  }
+
+  const [first] = actions
+  const compatibleTriggers = SPECIAL_TRIGGERS.filter(
+    ({ kind }) => actions.length === 1 && first?.kind === kind,
+  )
+  const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger)
+  const saveError = save.error === null ? null : errorData(save.error)
+  const [errorField, errorIndex] = saveError?.field?.replace(/^to\./, '').split('.') ?? []
+  const errorText = saveError === null ? undefined : `${saveError.message} ${saveError.hint}`
+  const invalidAction = errorField === 'actions' ? actions[Number(errorIndex)] : undefined
+  const nameError = form.errors['name']
+  const listError =
+    steps.length === 0
+      ? 'Add at least one action.'
+      : special !== undefined && actions.length > 0 && !compatibleTriggers.includes(special)
+        ? special.error
+        : undefined
+  const stepErrors = steps.map(validateStep)
+  const hasValidSteps = stepErrors.every((errors) => Object.keys(errors).length === 0)
+  const isFieldError = ['name', 'when', 'actions'].includes(errorField ?? '')
+  const otherError = remove.error === null ? (isFieldError ? null : saveError) : errorData(remove.error)
+  const actionsError =
+    listError ?? (errorField === 'actions' && invalidAction === undefined ? errorText : undefined)
+  const showFirstError = () => {
+    const field = formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"], [role="alert"]')
+    field?.scrollIntoView({ block: 'center' })
+    field?.focus()
+  }
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    submitsWhenParsed.current = isParsing
+    if (isParsing) return
+    setSubmitted(true)
+    if (triggerState.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
+      save.mutate(triggerState.when, { onError: () => requestAnimationFrame(showFirstError) })
+    else requestAnimationFrame(showFirstError)
+  }
+  return (
+    <form
+      className={`${dialog.form} ${classes.editor}`}
+      onSubmit={submit}
+      onChange={() => (submitsWhenParsed.current = false)}
+      noValidate
+      ref={formRef}
+    >
+      <TextInput
+        label="Name"
+        {...form.text('name')}
+        error={nameError ?? (errorField === 'name' && errorText)}
+        data-autofocus
+      />
+      <div className={classes.steps} role="group" aria-label="Actions">
+        {steps.map((step, index) => {
+          const stepTitle = titleOf(step, cluster)
+          return (
+            <div
+              key={step.key}
+              className={classes.step}
+              role="group"
+              aria-label={stepTitle}
+              data-step={step.key}
+            >
+              <div className={classes.stepHead}>
+                <b>{steps.length > 1 ? `${index + 1}. ${stepTitle}` : stepTitle}</b>
+                {index > 0 && (
+                  <ActionIcon
+                    size="sm"
+                    aria-label={`Move up: ${stepTitle}`}
+                    onClick={() => {
+                      changeSteps(steps.toSpliced(index, 1).toSpliced(index - 1, 0, step))
+                      pendingFocusSelector.current = `[data-step="${step.key}"] button`
+                    }}
+                  >
+                    <IconArrowUp size={15} stroke={1.6} aria-hidden />
+                  </ActionIcon>
+                )}
+                <ActionIcon
+                  size="sm"
+                  aria-label={`Remove action: ${stepTitle}`}
+                  onClick={() => {
+                    changeSteps(steps.toSpliced(index, 1))
+                    pendingFocusSelector.current = '[data-add]'
+                  }}
+                >
+                  <IconTrash size={15} stroke={1.6} aria-hidden />
+                </ActionIcon>
+              </div>
+              <StepFields
+                step={step}
+                cluster={cluster}
+                errors={isSubmitted ? (stepErrors[index] ?? {}) : {}}
+                isByLoad={trigger === 'load'}
+                onChange={(changed) => changeSteps(steps.with(index, changed))}
+                onOpenDialog={() => setScreen({ kind: 'step', step })}
+              />
+              {invalidAction !== undefined && step.actions.includes(invalidAction) && (
+                <Input.Error role="alert">{errorText}</Input.Error>
+              )}
+            </div>
+          )
+        })}
+        {actionsError !== undefined && <Input.Error role="alert">{actionsError}</Input.Error>}
+        <Button
+          variant="subtle"
+          leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
+          onClick={() => setScreen({ kind: 'add' })}
+          data-add
+        >
+          Add action…
+        </Button>
+      </div>
+      <TriggerChoice
+        value={trigger}
+        special={SPECIAL_TRIGGERS.filter((each) => each === special || compatibleTriggers.includes(each))}
+        onChange={(kind) => {
+          triggerState.change({ kind })
+          save.reset()
+        }}
+      />
+      <TriggerFields
+        trigger={triggerState}
+        isSubmitted={isSubmitted}
+        scaleTarget={first?.kind === 'service.scale' ? { connectionId, service: first.service } : null}
+      />
+      {errorField === 'when' && <Input.Error role="alert">{errorText}</Input.Error>}
+      {special === undefined && (
+        <Select
+          label="If the previous run is still running"
+          data={[...OVERLAP_OPTIONS]}
+          value={chosenOverlap}
+          onChange={(value) => form.set({ overlap: value ?? 'skip' })}
+        />
+      )}
+      {trigger !== 'load' && hasValidSteps && <CommandLine commands={actions.flatMap(commandLine)} folded />}
+      {otherError !== null && <ErrorNotice error={otherError} />}
+      <div className={`${dialog.foot} ${classes.footer}`}>
+        <span className={dialog.note}>
+          {rule.id !== undefined && (
+            <Button
+              variant="subtle"
+              color="red"
+              loading={remove.isPending}
+              onClick={() => (isRemoving ? remove.mutate(rule.id ?? '') : setRemoving(true))}
+            >
+              {isRemoving ? 'Remove it and its history' : 'Remove rule'}
+            </Button>
+          )}
+        </span>
+        <Button variant="default" size="md" onClick={control.close}>
+          Cancel
+        </Button>
+        <Button type="submit" size="md" loading={save.isPending}>
+          {rule.id === undefined ? 'Create rule' : 'Save'}
+        </Button>
+      </div>
+    </form>
+  )
+}
+
+interface TriggerChoiceProps {
+  readonly value: TriggerValues['kind']
+  readonly special: ReadonlyArray<(typeof SPECIAL_TRIGGERS)[number]>
+  readonly onChange: (kind: TriggerValues['kind']) => void
+}
+
+function TriggerChoice({ value, special, onChange }: TriggerChoiceProps) {
+  const kinds = [...useTriggerKinds().filter((each) => each.value !== 'now'), ...special]
+  return (
+    <SegmentedControl
+      aria-label="When it runs"
+      fullWidth
+      value={value}
+      onChange={onChange}
+      data={kinds.map((each) => ({ value: each.value, label: each.label }))}
+    />
+  )
+}
+
+interface StepDialogProps {
+  readonly rule: EditedRule
+  readonly step: RuleStep
+  readonly cluster: ClusterSnapshot
+  readonly trigger: TriggerValues['kind']
+  readonly onApply: (actions: readonly Action[]) => void
+  readonly onCancel: () => void
+}
+
+/** Focuses the `data-autofocus` element on mount. A modal does this when it opens, but not when its content changes. */
+export function Autofocus({ children }: { readonly children: ReactNode }) {
+  const ref = useRef<HTMLDivElement>(null)
+  useEffect(() => ref.current?.querySelector<HTMLElement>('[data-autofocus]')?.focus(), [])
+  return <div ref={ref}>{children}</div>
+}
+
+const ignore = (): void => {}
+
+/** Reuses an action's regular dialog to edit a step. The dialog returns the actions instead of running them. */
+function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDialogProps) {
+  const connectionId = cluster.connection.id
+  // With `newest` set, the action ignores its stored image, so show the service's current image instead.
+  const [first = step.template, ...others] = step.actions.map((action) => {
+    if (action.kind !== 'service.image' || action.newest === undefined) return action
+    const current = cluster.services.find(({ name }) => name === action.service)
+    return { ...action, image: current?.image ?? action.image }
+  })
+  return (
+    <Autofocus>
+      {first.kind === 'backup.create' ? (
+        <BackUpDialog
+          connectionId={connectionId}
+          selection={{ kind: 'sources', sources: first.sources }}
+          control={{ close: onCancel, setTitle: ignore, setLocked: ignore }}
+          editing={{
+            // An unsaved rule has no backups yet, so use a placeholder id that matches no saved rule.
+            rule: { id: rule.id ?? 'new', nextAt: rule.nextAt ?? null },
+            action: first,
+            stacks: stacksOf(cluster),
+            onApply: (action) => onApply([action]),
+          }}
+        />
+      ) : (
+        <InitialTrigger value={trigger === 'alert' ? 'alert' : 'schedule'}>
+          <ApplyToRule value={onApply}>
+            <ActionDialog
+              connectionId={connectionId}
+              actions={first.kind === 'service.exec' ? [first] : [first, ...others]}
+              onTitle={ignore}
+              onClose={onCancel}
+            />
+          </ApplyToRule>
+        </InitialTrigger>
+      )}
+    </Autofocus>
+  )
+}

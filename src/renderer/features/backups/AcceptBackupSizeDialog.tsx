@@ -1,0 +1,59 @@
+// Asks the user to confirm that an empty or unusually small backup is expected. After that, the retention policy
+// can delete the last full-size backup.
+import { useMutation } from '@tanstack/react-query'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { errorData } from '../../api/followStream.ts'
+import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
+import { formatBytes, formatExact } from '../../ui/format.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+
+export const openAcceptSize = (connectionId: string, data: DataWithBackups, onAccepted: () => void): void =>
+  openDialog(`Accept the size of ${data.name}?`, ({ close }) => (
+    <AcceptSize connectionId={connectionId} data={data} onAccepted={onAccepted} onClose={close} />
+  ))
+
+interface AcceptSizeProps {
+  readonly connectionId: string
+  readonly data: DataWithBackups
+  readonly onAccepted: () => void
+  readonly onClose: () => void
+}
+
+function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClose }: AcceptSizeProps) {
+  const client = useClient()
+  const accept = useMutation({
+    mutationFn: () => client.backups.acceptSize({ connectionId, dataId }),
+    onSuccess: () => {
+      onAccepted()
+      onClose()
+    },
+  })
+  const retentionWarnings = copies
+    .filter((copy) => copy.protected === true && copy.origin !== 'legacy')
+    .map(({ createdAt, bytes, destination }): Consequence => ({
+      tone: 'warn',
+      text: `The full backup of ${formatExact(createdAt)} (${formatBytes(bytes)}) is no longer protected.`,
+      detail: `The next backup may delete it from ${destination}.`,
+    }))
+  return (
+    <ConfirmForm
+      intro="Accept only if the data is meant to be empty or smaller. If data was lost, restore it first."
+      consequences={[
+        ...retentionWarnings,
+        {
+          tone: 'ok',
+          text: 'The alert is resolved, and later backups are compared with the newest one.',
+          detail: '',
+        },
+      ]}
+      confirm="Accept size"
+      destructive={retentionWarnings.length > 0}
+      busy={accept.isPending}
+      error={accept.error === null ? null : errorData(accept.error)}
+      onConfirm={() => accept.mutate()}
+      onClose={onClose}
+    />
+  )
+}

@@ -1,0 +1,79 @@
+// The leftmost bar: a health badge for each cluster, plus Add and Settings buttons.
+import { ActionIcon, Tooltip } from '@mantine/core'
+import { IconPlus, IconSettings } from '@tabler/icons-react'
+import { Link } from 'react-router'
+import { address } from '../../api/addresses.ts'
+import { useConnections, useTransportStatus, type SavedConnection } from '../../api/cluster.ts'
+import { HexBadge } from '../../ui/HexBadge.tsx'
+import typography from '../../ui/typography.module.css'
+import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
+import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
+import { distinctInitials } from './distinctInitials.ts'
+import { Logo } from './Logo.tsx'
+import classes from './ClusterRail.module.css'
+
+/** With this many clusters, the badges are packed more tightly. */
+const COMPACT_CLUSTER_COUNT = 14
+
+export function ClusterRail({ current }: { readonly current: string | null }) {
+  const { list } = useConnections()
+  const initials = distinctInitials((list ?? []).map(({ connection }) => connection.name))
+  const dialogs = useConnectionDialogs()
+  const isLive = useTransportStatus().state === 'open'
+  return (
+    <nav className={classes.rail} aria-label="Clusters" data-stale={!isLive || undefined}>
+      <Tooltip label="Your clusters" position="right">
+        <Link to={address.welcome} className={classes.logo} aria-label="Your clusters">
+          <Logo size={26} />
+        </Link>
+      </Tooltip>
+      <ul className={classes.clusters} data-many={(list?.length ?? 0) >= COMPACT_CLUSTER_COUNT || undefined}>
+        {(list ?? []).map((saved) => (
+          <Badge
+            key={saved.connection.id}
+            saved={saved}
+            initials={initials.get(saved.connection.name)}
+            isCurrent={saved.connection.id === current}
+          />
+        ))}
+      </ul>
+      <Tooltip label="Add a cluster" position="right">
+        <ActionIcon aria-label="Add a cluster" onClick={() => dialogs.add()}>
+          <IconPlus size={18} stroke={1.6} aria-hidden />
+        </ActionIcon>
+      </Tooltip>
+      <span className={classes.spacer} />
+      <Tooltip label="Settings" position="right">
+        <ActionIcon component={Link} to={address.settings} aria-label="Settings">
+          <IconSettings size={18} stroke={1.6} aria-hidden />
+        </ActionIcon>
+      </Tooltip>
+    </nav>
+  )
+}
+
+interface BadgeProps {
+  readonly saved: SavedConnection
+  readonly initials: string | undefined
+  readonly isCurrent: boolean
+}
+
+function Badge({ saved, initials, isCurrent }: BadgeProps) {
+  const { connection, glance } = saved
+  const { status, word } = getClusterStatus(glance)
+  const name = `${connection.name}${connection.demo ? ', demo' : ''}`
+  const description = `${name}: ${glance.link.state === 'connected' ? (glance.summary ?? word) : word}`
+  return (
+    <li className={classes.cluster} data-current={isCurrent || undefined}>
+      <Tooltip label={description} position="right">
+        <Link
+          to={address.overview(connection.id)}
+          {...(isCurrent ? { 'aria-current': 'true' as const } : {})}
+        >
+          <span className={typography.visuallyHidden}>{description}</span>
+          <HexBadge name={connection.name} initials={initials} status={status} selected={isCurrent} />
+        </Link>
+      </Tooltip>
+    </li>
+  )
+}

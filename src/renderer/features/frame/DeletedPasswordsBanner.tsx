@@ -1,0 +1,34 @@
+// Lists the saved passwords that were deleted at startup because no keyring protected them.
+import { Button } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { appInfoQuery } from '../../api/queries.ts'
+import { Banner } from './Banner.tsx'
+
+/** Stores the dismissal for this session, because the backend keeps reporting the deleted passwords until it exits. */
+const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
+
+export function DeletedPasswordsBanner() {
+  const { data } = useQuery(appInfoQuery(useClient()))
+  const [isDismissed, setDismissed] = useState(() => sessionStorage.getItem(DISMISSED_KEY) !== null)
+  const deleted = data?.secrets.deleted ?? []
+  if (isDismissed || deleted.length === 0) return null
+  const dismiss = () => {
+    sessionStorage.setItem(DISMISSED_KEY, 'read')
+    setDismissed(true)
+  }
+  return (
+    <Banner
+      status="warn"
+      actions={
+        <Button size="xs" variant="default" onClick={dismiss}>
+          Dismiss
+        </Button>
+      }
+    >
+      <b>Saved passwords deleted: {deleted.join(', ')}.</b> They were stored without the protection of a
+      keyring. They work until Swarmdeck closes; enter them again after the next start.
+    </Banner>
+  )
+}

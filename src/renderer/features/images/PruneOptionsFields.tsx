@@ -1,0 +1,83 @@
+// Checkboxes for the resource types that "Free space" removes. Used by the dialog and the rule editor.
+import { Checkbox, NumberInput } from '@mantine/core'
+import type { SpaceItem, PruneOptions } from '../../../shared/storage/prunePlan.ts'
+import { formatBytes } from '../../ui/format.ts'
+import typography from '../../ui/typography.module.css'
+import classes from './FreeSpace.module.css'
+
+const KINDS = [
+  ['images', 'Unused images'],
+  ['uncertain', 'Images of unknown use or origin'],
+  ['buildCache', 'Build cache over a day old'],
+  ['containers', 'Stopped task containers'],
+  ['stopped', 'Other stopped containers'],
+  ['networks', 'Unused networks'],
+  ['volumes', 'Unused volumes'],
+] as const
+
+type Kind = (typeof KINDS)[number][0]
+
+interface PruneOptionsFieldsProps {
+  readonly value: PruneOptions
+  /** The items of each kind that could be removed right now. */
+  readonly found?: Readonly<Record<Kind, readonly SpaceItem[]>>
+  /** True for a scheduled rule. Resource types with nothing to remove yet are then listed too. */
+  readonly isRule: boolean
+  readonly onChange: (change: Partial<PruneOptions>) => void
+}
+
+export function PruneOptionsFields({ value, found, isRule, onChange }: PruneOptionsFieldsProps) {
+  const isOffered = (kind: Kind): boolean =>
+    // For rules, volume removal can only be enabled through the API. If it is enabled, show it so it can be turned off.
+    isRule ? kind !== 'volumes' || value.volumes : kind === 'images' || (found?.[kind].length ?? 0) > 0
+  const amountOf = (items: readonly SpaceItem[]): string | number => {
+    const bytes = items.reduce((sum, item) => sum + item.bytes, 0)
+    return bytes > 0 ? formatBytes(bytes) : items.length
+  }
+  return (
+    <>
+      <div className={classes.optionRow} role="group" aria-label="What to remove">
+        {KINDS.filter(([kind]) => isOffered(kind)).map(([kind, label]) => (
+          <Checkbox
+            key={kind}
+            checked={kind === 'images' ? value.images !== 'none' : value[kind]}
+            onChange={({ currentTarget: { checked } }) =>
+              onChange(kind === 'images' ? { images: checked ? 'unused' : 'none' } : { [kind]: checked })
+            }
+            label={
+              <>
+                {label} {found && <span className={typography.small}>{amountOf(found[kind])}</span>}
+              </>
+            }
+          />
+        ))}
+        {isRule && value.images !== 'none' && (
+          <Checkbox
+            label="Only untagged images"
+            checked={value.images === 'untagged'}
+            onChange={(event) => onChange({ images: event.currentTarget.checked ? 'untagged' : 'unused' })}
+          />
+        )}
+      </div>
+      <div className={classes.keep}>
+        <span>
+          Always kept: {isRule && !value.volumes && 'volumes, '}the current and previous version of each
+          service, and anything used in the last
+        </span>
+        <NumberInput
+          aria-label="Hours"
+          size="xs"
+          className={classes.hours ?? ''}
+          min={0}
+          max={8760}
+          allowDecimal={false}
+          suffix=" h"
+          value={value.keepHours}
+          onChange={(hours) => {
+            if (typeof hours === 'number') onChange({ keepHours: hours })
+          }}
+        />
+      </div>
+    </>
+  )
+}

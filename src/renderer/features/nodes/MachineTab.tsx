@@ -1,0 +1,43 @@
+// The Machine tab: the direct connection to a node, and the system information read through it.
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { EmptyState } from '../../ui/EmptyState.tsx'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { NodeDiskPanel } from './NodeDiskPanel.tsx'
+import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
+import { SystemInfoPanel } from './SystemInfoPanel.tsx'
+import { NodePlugins } from './NodePlugins.tsx'
+import type { NodeLinks } from './useNodeLinks.ts'
+import classes from './MachineTab.module.css'
+
+export interface MachineTabProps {
+  readonly connectionId: string
+  readonly node: SwarmNode
+  readonly links: NodeLinks
+}
+
+export function MachineTab({ connectionId, node, links: { links, error } }: MachineTabProps) {
+  const link = links?.get(node.id)
+  if (link === undefined) {
+    if (error !== null)
+      return (
+        <div className={classes.page}>
+          <ErrorNotice error={error} title="Could not load the node connections." />
+        </div>
+      )
+    if (links === null) return <LoadingRows label="Loading connections" />
+    return (
+      <EmptyState title={`No connection details for ${node.hostname} yet`}>
+        They appear as soon as Swarmdeck has loaded the swarm’s node list.
+      </EmptyState>
+    )
+  }
+  return (
+    <div className={classes.page}>
+      <NodeConnectionPanel connectionId={connectionId} node={node} link={link} />
+      <SystemInfoPanel connectionId={connectionId} node={node} link={link} />
+      <NodeDiskPanel connectionId={connectionId} node={node} link={link} />
+      <NodePlugins node={node} />
+    </div>
+  )
+}

@@ -1,0 +1,178 @@
+// The direct connection to a node: its route, status, errors and settings.
+import { Button } from '@mantine/core'
+import { useState } from 'react'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { FactList } from '../../ui/FactList.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import typography from '../../ui/typography.module.css'
+import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
+import { hostKeyOf } from '../connections/sshErrorDetails.ts'
+import { formatLatency } from '../connections/latency.ts'
+import { notifyError } from '../connections/notifyError.ts'
+import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
+import { linkStatus, describeRootAccess, listRouteAttempts, describeRoute } from './nodeLinkFormat.ts'
+import { NodeRouteDialog } from './NodeRouteDialog.tsx'
+import classes from './MachineTab.module.css'
+
+export interface NodeConnectionPanelProps {
+  readonly connectionId: string
+  readonly node: SwarmNode
+  readonly link: NodeLink
+}
+
+type OpenDialog = 'way' | 'key' | null
+
+export function NodeConnectionPanel({ connectionId, node, link }: NodeConnectionPanelProps) {
+  const client = useClient()
+  const transport = useTransportStatus()
+  const demo = useClusterSelect(({ connection }) => connection.demo)
+  const [open, setOpen] = useState<OpenDialog>(null)
+  const [busy, setBusy] = useState<'test' | 'forget' | null>(null)
+  const blocked = transport.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
+  const { state } = link
+  const failure = state.state === 'failed' ? state.error : null
+  const hasNoRoute = failure?.code === 'nodeLink.none'
+  const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
+  const testing = (busy === 'test' && state.state !== 'asking') || state.state === 'testing'
+
+  const run = (kind: 'test' | 'forget', work: Promise<unknown>) => {
+    setBusy(kind)
+    work.catch(notifyError).finally(() => setBusy(null))
+  }
+  const test = () => run('test', client.nodes.testLink({ connectionId, node: node.id, ask: true }))
+  const removeCustomRoute = () => run('forget', client.nodes.clearLink({ connectionId, node: node.id }))
+
+  return (
+    <section className={classes.section} aria-labelledby="node-link">
+      <h2 id="node-link">Connection to this node</h2>
+      <p>Swarmdeck uses this connection to run commands and access files and certificates on the node.</p>
+      <FactList facts={factsOf(link)} />
+      <NodeAuthPrompt connectionId={connectionId} link={link} />
+      {failure !== null && hasNoRoute && (
+        <div className={classes.none}>
+          <p>
+            <b>No connection to {node.hostname}.</b>
+          </p>
+          <p>{failure.message}</p>
+          <p>{failure.hint}</p>
+        </div>
+      )}
+      {failure !== null && !hasNoRoute && (
+        <div className={classes.failure}>
+          <ErrorNotice
+            error={failure}
+            title={`${node.hostname} cannot be reached.`}
+            {...(hostKey === null ? { onRetry: test, retryLabel: 'Test again' } : {})}
+            action={
+              hostKey !== null && (
+                <>
+                  <Button size="xs" onClick={() => setOpen('key')}>
+                    Verify host key…
+                  </Button>
+                  <Button size="xs" variant="default" onClick={test}>
+                    Test again
+                  </Button>
+                </>
+              )
+            }
+          />
+          <RouteAttempts link={link} />
+        </div>
+      )}
+      <div className={classes.actions}>
+        {failure === null && (
+          <DisabledReason reason={blocked}>
+            <Button
+              variant={state.state === 'untested' ? 'filled' : 'default'}
+              loading={testing}
+              onClick={test}
+            >
+              Test connection
+            </Button>
+          </DisabledReason>
+        )}
+        <DisabledReason reason={blocked}>
+          <Button variant={hasNoRoute && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
+            Set custom route…
+          </Button>
+        </DisabledReason>
+        {link.own !== null && (
+          <DisabledReason reason={blocked}>
+            <Button variant="subtle" color="gray" loading={busy === 'forget'} onClick={removeCustomRoute}>
+              Remove custom route
+            </Button>
+          </DisabledReason>
+        )}
+      </div>
+      {open === 'way' && (
+        <NodeRouteDialog connectionId={connectionId} node={node} link={link} onClose={() => setOpen(null)} />
+      )}
+      {open === 'key' && hostKey !== null && (
+        <VerifyHostKeyDialog
+          name={node.hostname}
+          hostKey={hostKey}
+          onClose={() => setOpen(null)}
+          onTrusted={test}
+        />
+      )}
+    </section>
+  )
+}
+
+function factsOf(link: NodeLink) {
+  const { state } = link
+  const { status, word } = linkStatus(state)
+  const testedAt =
+    state.state === 'ready' || (state.state === 'failed' && state.error.code !== 'nodeLink.none')
+      ? state.testedAt
+      : null
+  return [
+    {
+      label: 'State',
+      value: (
+        <div role="status">
+          <StatusLabel status={status}>{word}</StatusLabel>
+          {state.state === 'testing' && <p className={typography.note}>{state.step}</p>}
+        </div>
+      ),
+    },
+    ...(link.way === null ? [] : [{ label: 'Route', value: describeRoute(link.way) }]),
+    ...(link.address === ''
+      ? []
+      : [{ label: 'Address', value: <span className={classes.mono}>{link.address}</span> }]),
+    ...(state.state === 'ready'
+      ? [
+          {
+            label: 'Response',
+            value: [
+              ...(state.latencyMs === null ? [] : [formatLatency(state.latencyMs)]),
+              `Engine ${state.engineVersion}`,
+            ].join(', '),
+          },
+          { label: 'Root access', value: describeRootAccess(state.root, link.address) },
+        ]
+      : []),
+    ...(testedAt === null ? [] : [{ label: 'Tested', value: <RelativeTime at={testedAt} suffix="ago" /> }]),
+    ...(state.state === 'untested' ? [{ label: 'Tested', value: 'Not since Swarmdeck started' }] : []),
+  ]
+}
+
+function RouteAttempts({ link }: { readonly link: NodeLink }) {
+  const attempts = listRouteAttempts(link)
+  if (attempts.length === 0) return null
+  return (
+    <ul className={classes.tried} aria-label="Connection attempts">
+      {attempts.map(({ way, address, message }) => (
+        <li key={`${way} ${address} ${message}`}>
+          {way}, <span className={classes.mono}>{address}</span>: {message}
+        </li>
+      ))}
+    </ul>
+  )
+}

@@ -1,0 +1,85 @@
+// System information that has to be read directly from the node.
+import { useQuery } from '@tanstack/react-query'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { errorData } from '../../api/followStream.ts'
+import { nodeMachineQuery } from '../../api/queries.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { FactList } from '../../ui/FactList.tsx'
+import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { useNow } from '../../ui/useNow.ts'
+import { MachineSectionHeader } from './MachineSectionHeader.tsx'
+import { machineFacts, type MachineFact } from './machineFacts.ts'
+import classes from './MachineTab.module.css'
+
+export interface SystemInfoPanelProps {
+  readonly connectionId: string
+  readonly node: SwarmNode
+  readonly link: NodeLink
+}
+
+/** The panel shows durations in days, so it does not need to update every second. */
+const CLOCK_STEP_MS = 60_000
+
+export function SystemInfoPanel({ connectionId, node, link }: SystemInfoPanelProps) {
+  const client = useClient()
+  const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
+  const isDown = link.state.state === 'failed'
+  const machine = useQuery({
+    ...nodeMachineQuery(client, connectionId, node.id, link.address),
+    enabled: !isDown,
+  })
+  return (
+    <section className={classes.section} aria-labelledby="node-machine">
+      <MachineSectionHeader
+        id="node-machine"
+        title="Machine"
+        refreshLabel="Refresh"
+        query={machine}
+        isUnreachable={isDown}
+      />
+      {machine.data !== undefined && isDown ? (
+        <p>
+          Last read <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before
+          the connection failed.
+        </p>
+      ) : (
+        <p>Read directly from {node.hostname}.</p>
+      )}
+      {machine.data !== undefined ? (
+        <>
+          <FactList facts={machineFacts(machine.data, now).map(toFact)} />
+          {machine.data.notes.length > 0 && (
+            <ul className={classes.notes} aria-label="Information that could not be read">
+              {machine.data.notes.map((note) => (
+                <li key={note}>
+                  <StatusGlyph status="warn" size={13} />
+                  <span>{note}</span>
+                </li>
+              ))}
+            </ul>
+          )}
+        </>
+      ) : isDown ? (
+        <p className={classes.waiting}>Connect to the node to see its system information.</p>
+      ) : machine.error !== null ? (
+        <ErrorNotice
+          error={errorData(machine.error)}
+          title={`Could not read system information from ${node.hostname}.`}
+          onRetry={() => void machine.refetch()}
+        />
+      ) : (
+        <LoadingRows label={`Reading from ${node.hostname}`} rows={6} />
+      )}
+    </section>
+  )
+}
+
+const toFact = ({ label, value, isWarning }: MachineFact) => ({
+  label,
+  value: isWarning ? <StatusLabel status="warn">{value}</StatusLabel> : value,
+})

@@ -1,0 +1,103 @@
+import { Button, Collapse, Switch, TextInput } from '@mantine/core'
+import { useDisclosure } from '@mantine/hooks'
+import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
+import type { DialogControl } from '../../ui/openDialog.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
+import { labelErrors, labelsOf } from '../nodes/labelPairs.ts'
+import { ValueField } from './ValueField.tsx'
+import { emptyValue, parseValue } from './valueForm.ts'
+import classes from './Secrets.module.css'
+
+export interface CreateSecretOrConfigDialogProps {
+  readonly connectionId: string
+  readonly kind: ObjectKind
+  readonly control: DialogControl
+  /** Prefills the name, for example when a stack needs an object that does not exist yet. */
+  readonly name?: string | undefined
+  readonly onCreated?: (() => void) | undefined
+}
+
+export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProps) {
+  const { connectionId, kind, control, onCreated } = props
+  const [isOpen, { toggle }] = useDisclosure(false)
+  const noLabels: readonly KeyValue[] = []
+  const form = useFormState({
+    initial: { ...emptyValue, name: props.name ?? '', pairs: noLabels, template: false },
+    validate: ({ name, pairs, template, ...value }) => {
+      const parsed = parseValue(kind, value)
+      const content = 'data' in parsed && {
+        data: parsed.data,
+        ...(parsed.driver !== undefined && { driver: parsed.driver }),
+      }
+      return validateAction({ kind: `${kind}.create`, name, labels: labelsOf(pairs), template, ...content })
+    },
+  })
+  const { name, pairs, source } = form.values
+  const parsed = parseValue(kind, form.values)
+  return (
+    <DraftActionForm
+      connectionId={connectionId}
+      action={form.data}
+      masked={{ data: 'data' in parsed && parsed.keptAs }}
+      onClose={control.close}
+      onAccepted={() => {
+        control.close()
+        onCreated?.()
+      }}
+      confirm={`Create ${kind}`}
+      isReady={'data' in parsed && Object.keys(labelErrors(pairs)).length === 0}
+    >
+      {({ refusal }) => (
+        <>
+          <TextInput
+            label="Name"
+            description={
+              source === 'driver'
+                ? 'It cannot be changed later.'
+                : `It cannot be changed later. Rotating it creates ${name || 'name'}_v2.`
+            }
+            {...form.text('name')}
+            error={
+              name === ''
+                ? undefined
+                : (form.errors['name'] ?? (refusal?.code === 'object.name' ? refusal.message : undefined))
+            }
+            {...monoText}
+            data-autofocus
+          />
+          <ValueField
+            kind={kind}
+            form={form.values}
+            parsed={parsed}
+            allowDriver={kind === 'secret'}
+            onChange={form.set}
+          />
+          <div>
+            <Button variant="subtle" size="xs" aria-expanded={isOpen} onClick={toggle}>
+              {isOpen ? 'Fewer options' : 'More options'}
+            </Button>
+          </div>
+          <Collapse expanded={isOpen}>
+            <div className={classes.form}>
+              <KeyValueEditor
+                noun="label"
+                pairs={pairs}
+                onChange={(pairs) => form.set({ pairs })}
+                errors={labelErrors(pairs)}
+              />
+              <Switch
+                label="Expand Go templates for each task"
+                description="For example, {{ .Node.Hostname }} or {{ env “NAME” }}."
+                {...form.checkbox('template')}
+              />
+            </div>
+          </Collapse>
+        </>
+      )}
+    </DraftActionForm>
+  )
+}

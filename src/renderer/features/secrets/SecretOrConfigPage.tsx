@@ -1,0 +1,274 @@
+// The detail page for a secret or config.
+import { Button } from '@mantine/core'
+import { IconRotate2, IconTrash } from '@tabler/icons-react'
+import { useMemo } from 'react'
+import { Link, useParams } from 'react-router'
+import { type SwarmObject, pathInContainer, type ObjectKind } from '../../../shared/model/swarmObject.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { address } from '../../api/addresses.ts'
+import { useCluster } from '../../api/cluster.ts'
+import { CommandLine } from '../../ui/CommandLine.tsx'
+import { DetailHeader } from '../../ui/DetailHeader.tsx'
+import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { FactStrip } from '../../ui/FactStrip.tsx'
+import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
+import { Panel } from '../../ui/Panel.tsx'
+import { Pill } from '../../ui/Pill.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { formatBytes } from '../../ui/format.ts'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import { NotFound } from '../../ui/NotFound.tsx'
+import typography from '../../ui/typography.module.css'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { labelErrors, labelsOf, sameLabels } from '../nodes/labelPairs.ts'
+import { useLabelEdit } from '../nodes/useLabelEdit.ts'
+import { ConfigContent } from './ConfigContent.tsx'
+import classes from './Secrets.module.css'
+import { addressOf } from './objectColumns.tsx'
+import {
+  isUsed,
+  getRotateDisabledReason,
+  servicesOf,
+  type ObjectRow,
+  formatFileMode,
+  objectRows,
+  toRemoveAction,
+  getRemoveDisabledReason,
+  formatVersion,
+} from './objectRows.ts'
+import { openRotate } from './openDialogs.tsx'
+import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
+
+export const SecretPage = () => <ObjectPage kind="secret" />
+export const ConfigPage = () => <ObjectPage kind="config" />
+
+function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
+  const { name = '' } = useParams()
+  const { connection } = useCluster()
+  const { objects, error } = useSecretsAndConfigs(connection.id)
+  const row = useMemo(
+    () => objectRows(objects ?? []).find(({ object }) => object.kind === kind && object.name === name),
+    [objects, kind, name],
+  )
+  if (row !== undefined) return <ObjectDetail key={row.object.id} connectionId={connection.id} row={row} />
+  if (objects === null) {
+    return <DetailPage loading={`Loading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
+  }
+  return (
+    <NotFound
+      kind={kind}
+      reference={name}
+      list={{ to: address.secrets(connection.id), name: 'secrets and configs' }}
+    >
+      It may have been removed or replaced by a rotation, or the URL may be wrong.
+    </NotFound>
+  )
+}
+
+function ObjectDetail({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
+  const { object, versions } = row
+  const blocked = useBlocked()
+  const used = isUsed(object)
+  const versionLabel = formatVersion(row)
+  return (
+    <DetailPage
+      head={
+        <DetailHeader
+          crumb={{ label: 'Secrets & configs', to: address.secrets(connectionId) }}
+          title={object.name}
+          pill={<Pill status={used ? 'ok' : 'idle'}>{used ? 'In use' : 'Unused'}</Pill>}
+          note={[object.kind, versionLabel].filter(Boolean).join(', ')}
+          actions={
+            <>
+              <DisabledReason reason={blocked ?? getRotateDisabledReason(object)}>
+                <Button
+                  variant="default"
+                  leftSection={<IconRotate2 size={15} stroke={1.6} aria-hidden />}
+                  onClick={() => openRotate(connectionId, object, versions)}
+                >
+                  Rotate…
+                </Button>
+              </DisabledReason>
+              <ActionButton
+                action={toRemoveAction([object]) ?? []}
+                icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
+                color="red"
+                disabledReason={getRemoveDisabledReason([object])}
+              >
+                Remove…
+              </ActionButton>
+            </>
+          }
+        />
+      }
+    >
+      <FactStrip
+        facts={[
+          { label: 'Services', value: servicesOf(object).length },
+          ...(object.bytes === null ? [] : [{ label: 'Size', value: formatBytes(object.bytes) }]),
+          {
+            label: 'Stack',
+            value:
+              object.stack === null ? (
+                'none'
+              ) : (
+                <Link to={address.stack(connectionId, object.stack)}>{object.stack}</Link>
+              ),
+          },
+          {
+            label: 'Stored by',
+            value: object.driver ?? (object.kind === 'secret' ? 'the swarm, encrypted' : 'the swarm'),
+          },
+          { label: 'Templates', value: object.templating ?? 'none' },
+          { label: 'Created', value: <RelativeTime at={object.createdAt} suffix="ago" /> },
+        ]}
+      />
+      <DetailBody>
+        <UsedBy connectionId={connectionId} row={row} />
+        {versions.length > 1 && <ObjectVersions connectionId={connectionId} row={row} />}
+        {object.kind === 'config' && <ConfigContent connectionId={connectionId} config={object} />}
+        <ObjectLabels object={object} />
+        <CommandLine commands={shellLine(['docker', object.kind, 'inspect', object.name])} />
+      </DetailBody>
+    </DetailPage>
+  )
+}
+
+interface SectionProps {
+  readonly connectionId: string
+  readonly row: ObjectRow
+}
+
+function UsedBy({ connectionId, row: { object } }: SectionProps) {
+  return (
+    <Panel title="Used by" count={object.users.length} flush>
+      <SimpleTable
+        label={`Services that use ${object.name}`}
+        rows={object.users}
+        rowId={(user) => `${user.serviceId} ${user.target}`}
+        overflow="break"
+        empty={`No service uses it. Add it to a service with docker service update --${object.kind}-add ${object.name}, or reference it in a stack file.`}
+        columns={[
+          {
+            label: 'Service',
+            render: (user) => <Link to={address.service(connectionId, user.service)}>{user.service}</Link>,
+          },
+          { label: 'Container path', mono: true, render: (user) => pathInContainer(object.kind, user) },
+          {
+            label: 'Owner',
+            mono: true,
+            render: (user) => (user.mode === null ? '' : `${user.uid || 0}:${user.gid || 0}`),
+          },
+          { label: 'Mode', mono: true, render: (user) => formatFileMode(user.mode) },
+        ]}
+      />
+    </Panel>
+  )
+}
+
+// Labels are the only editable part of a secret or config.
+
+function ObjectLabels({ object }: { readonly object: SwarmObject }) {
+  const act = useActionDialog()
+  const blocked = useBlocked()
+  const { pairs, from, edited, change, discard } = useLabelEdit(object.labels)
+  const errors = labelErrors(pairs)
+  const labels = labelsOf(pairs)
+  const isSame = sameLabels(labels, from)
+  const hasErrors = Object.keys(errors).length > 0
+  const disabledReason = hasErrors ? 'Fix the invalid labels first' : isSame ? 'No changes to save' : null
+  const save = () => {
+    act(
+      object.kind === 'secret'
+        ? { kind: 'secret.labels', secret: object.name, labels, from }
+        : { kind: 'config.labels', config: object.name, labels, from },
+    )
+  }
+  return (
+    <Panel title="Labels" count={Object.keys(object.labels).length}>
+      <KeyValueEditor
+        noun="label"
+        pairs={pairs}
+        onChange={change}
+        errors={errors}
+        disabled={blocked !== null}
+      />
+      <div className={classes.buttons}>
+        <DisabledReason reason={blocked ?? disabledReason}>
+          <Button variant="default" onClick={save}>
+            Save labels…
+          </Button>
+        </DisabledReason>
+        {blocked !== null && <span className={typography.small}>{blocked}</span>}
+        {edited && !sameLabels(labels, object.labels) && (
+          <Button variant="subtle" color="gray" onClick={discard}>
+            Undo changes
+          </Button>
+        )}
+      </div>
+    </Panel>
+  )
+}
+
+// Lists the versions of a secret or config. The user can move all services to a single version, for example to
+// finish an interrupted rotation.
+
+export interface ObjectVersionsProps {
+  readonly connectionId: string
+  readonly row: ObjectRow
+}
+
+export function ObjectVersions({ connectionId, row: { object, versions } }: ObjectVersionsProps) {
+  const blocked = useBlocked()
+  const used = versions.filter(isUsed)
+  return (
+    <Panel title="Versions" count={versions.length} flush>
+      {used.length > 1 && (
+        <p className={classes.split}>
+          <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation
+          was interrupted, or someone changed a service. Unless this is intentional, move all services to one
+          version.
+        </p>
+      )}
+      <SimpleTable
+        label={`Versions of ${object.base}`}
+        rows={versions}
+        rowId={(each) => each.id}
+        overflow="break"
+        columns={[
+          {
+            label: 'Name',
+            render: (each) =>
+              each.id === object.id ? (
+                <b>{each.name}</b>
+              ) : (
+                <Link to={addressOf(connectionId, each)}>{each.name}</Link>
+              ),
+          },
+          { label: 'Used by', render: (each) => servicesOf(each).join(', ') || 'no service' },
+          { label: 'Created', render: (each) => <RelativeTime at={each.createdAt} suffix="ago" /> },
+          {
+            align: 'right',
+            render: (each) =>
+              used.some((other) => other !== each) && (
+                <DisabledReason reason={blocked ?? getRotateDisabledReason(each)}>
+                  <Button
+                    size="xs"
+                    variant="default"
+                    aria-label={`Move every service to ${each.name}…`}
+                    onClick={() => openRotate(connectionId, each, versions, each)}
+                  >
+                    Move services here…
+                  </Button>
+                </DisabledReason>
+              ),
+          },
+        ]}
+      />
+    </Panel>
+  )
+}

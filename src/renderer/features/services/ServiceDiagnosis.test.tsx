@@ -1,0 +1,50 @@
+import { screen } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
+import { expect, it } from 'vitest'
+import { service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { ServiceDiagnosis } from './ServiceDiagnosis.tsx'
+
+const MIB = 2 ** 20
+const looping = (plain: string) =>
+  service({
+    name: 'pdf',
+    health: 'crashLooping',
+    crashLoop: { restarts: 4, atLeast: false, since: '2026-01-01T10:00:00.000Z', replicas: 1 },
+    reason: { plain, engine: null },
+  })
+const failed = (error: string) => task({ state: 'failed', phase: 'failed', exitCode: 137, error })
+const noLines = { 'logs.read': () => [] }
+
+it('reports an out-of-memory kill and suggests a higher limit', async () => {
+  const container = { State: { OOMKilled: true }, HostConfig: { Memory: 256 * MIB } }
+  renderCluster(
+    <ServiceDiagnosis
+      service={looping('Crash looping: exit 137 (killed)')}
+      tasks={[failed('task: non-zero exit (137)')]}
+    />,
+    { answers: { ...noLines, 'tasks.inspect': () => container } },
+  )
+  expect(await screen.findByText('Crash looping: exit 137 (out of memory, limit 256 MiB)')).toBeVisible()
+  expect(screen.getByText('Raise its memory limit to 512 MiB')).toBeVisible()
+})
+
+it('shows the output of the last health check', async () => {
+  const log = [{ ExitCode: 7, Output: 'connection refused\n' }]
+  const container = { State: { OOMKilled: false, Health: { Log: log } }, HostConfig: { Memory: 0 } }
+  const unhealthy = failed('task: non-zero exit (137): dockerexec: unhealthy container')
+  renderCluster(<ServiceDiagnosis service={looping('its health check fails')} tasks={[unhealthy]} />, {
+    answers: { ...noLines, 'tasks.inspect': () => container },
+  })
+  expect(await screen.findByText('Last health check, exit 7: connection refused')).toBeVisible()
+})
+
+it('shows a single line while collapsed, and suggested fixes once expanded', async () => {
+  renderCluster(<ServiceDiagnosis service={looping('exits with code 1')} tasks={[]} isCollapsed />, {
+    answers: noLines,
+  })
+  expect(screen.getByText('exits with code 1')).toBeVisible()
+  expect(screen.queryByText('Stop it for now')).toBeNull()
+  await userEvent.click(screen.getByRole('button', { name: 'Show details' }))
+  expect(screen.getByText('Stop it for now')).toBeVisible()
+})

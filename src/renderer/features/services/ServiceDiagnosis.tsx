@@ -1,0 +1,190 @@
+// Explains why a service is not running as specified. Shows a summary, Docker's own message, failed placement
+// rules or recent exits, and suggested fixes.
+import { Button, UnstyledButton } from '@mantine/core'
+import { useMemo, useState } from 'react'
+import { Link } from 'react-router'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { placementTable, type PlacementRemedy } from '../../../shared/swarm/placementTable.ts'
+import { address } from '../../api/addresses.ts'
+import { allTasks } from '../../api/applyChanges.ts'
+import { useCluster, useConnectionId } from '../../api/cluster.ts'
+import { serviceStatus } from '../../ui/status.ts'
+import { formatBytes } from '../../ui/format.ts'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import { useContainerExit } from './useContainerExit.ts'
+import { RecentTaskExits } from './RecentTaskExits.tsx'
+import { PlacementMatrix } from './PlacementMatrix.tsx'
+import classes from './ServiceDiagnosis.module.css'
+
+export interface ServiceDiagnosisProps {
+  readonly service: Service
+  /** Includes stopped tasks. Null while loading. */
+  readonly tasks: readonly Task[] | null
+  /** Shows only the summary line until the user expands it. */
+  readonly isCollapsed?: boolean
+}
+
+export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: ServiceDiagnosisProps) {
+  const [isOpen, setOpen] = useState(!isCollapsed)
+  const state = useCluster()
+  const { reason } = service
+  // A global service with no eligible node shows as stopped, because Swarm creates no pending tasks for it.
+  const isUnplaced =
+    service.health === 'stopped' ||
+    (state.tasksByService.get(service.id) ?? []).some(
+      ({ phase, error }) => phase === 'pending' && error !== null,
+    )
+  const placement = useMemo(
+    () =>
+      isUnplaced && reason !== null
+        ? placementTable(service, state.nodes, allTasks(state.tasksByService), state.servicesById)
+        : null,
+    [isUnplaced, reason, service, state.nodes, state.tasksByService, state.servicesById],
+  )
+  const { memory, healthCheck } = useContainerExit(service, tasks)
+  if (reason === null) return null
+  const { status } = serviceStatus(service)
+  const finding = state.health?.reasons.find(({ link }) => link?.id === service.id)
+  const remedies =
+    placement?.remedies ?? remediesFor(service, tasks, finding?.action?.action ?? null, memory?.remedy)
+  const summary =
+    memory === null
+      ? reason.plain
+      : reason.plain.replace('(killed)', `(out of memory, limit ${formatBytes(memory.limit)})`)
+  const isCrashLooping = service.crashLoop !== null
+  return (
+    <section
+      className={classes.reason}
+      data-status={status}
+      aria-label={`Why ${service.name} needs attention`}
+    >
+      <p className={classes.plain}>
+        <StatusGlyph status={status} size={16} />
+        {summary}
+        {isCollapsed && (
+          <UnstyledButton className={classes.fold} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {isOpen ? 'Hide details' : 'Show details'}
+          </UnstyledButton>
+        )}
+      </p>
+      {isOpen && (
+        <div className={classes.body}>
+          <div className={classes.evidence}>
+            {placement !== null && <PlacementMatrix table={placement} />}
+            {isCrashLooping && tasks !== null && <RecentTaskExits service={service} tasks={tasks} />}
+            {healthCheck !== null && <p className={classes.engine}>Last health check, {healthCheck}</p>}
+            {reason.engine !== null && <p className={classes.engine}>{reason.engine}</p>}
+          </div>
+          {remedies.length > 0 && (
+            <div className={classes.help}>
+              <h2>{placement === null ? 'Suggested fixes' : 'How to get it scheduled'}</h2>
+              <ul>
+                {remedies.map((remedy, index) => (
+                  <Remedy key={remedy.title} remedy={remedy} isFirst={index === 0} />
+                ))}
+              </ul>
+            </div>
+          )}
+        </div>
+      )}
+    </section>
+  )
+}
+
+function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonly isFirst: boolean }) {
+  const connectionId = useConnectionId()
+  const {
+    title,
+    detail,
+    button: { label, does },
+  } = remedy
+  return (
+    <li>
+      <div className={classes.remedy}>
+        <div>
+          <b>{title}</b>
+          <p>{detail}</p>
+        </div>
+        {'open' in does ? (
+          <Button
+            component={Link}
+            to={hrefOf(connectionId, does)}
+            size="xs"
+            variant={isFirst ? 'filled' : 'default'}
+          >
+            {label}
+          </Button>
+        ) : (
+          <ActionButton action={does} size="xs" isPrimary={isFirst}>
+            {label}
+          </ActionButton>
+        )}
+      </div>
+    </li>
+  )
+}
+
+type RemedyLink = Extract<PlacementRemedy['button']['does'], { readonly open: string }>
+
+function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
+  if (open === 'node') return address.node(connectionId, name)
+  if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
+  if (open === 'edit') return address.editService(connectionId, name)
+  return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
+}
+
+/** Suggestions for problems other than placement: fix the cause, roll back, or stop the service. */
+function remediesFor(
+  service: Service,
+  tasks: readonly Task[] | null,
+  action: ActionInput | null,
+  specificRemedy: PlacementRemedy | undefined,
+): readonly PlacementRemedy[] {
+  const { name, mode, reason, health } = service
+  const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
+  if (!isUnhealthy) return []
+  return [
+    ...(specificRemedy !== undefined
+      ? [specificRemedy]
+      : reason?.remedy === undefined
+        ? []
+        : [{ title: 'Fix the cause', detail: reason.remedy, button: getFixButton(name, tasks) }]),
+    ...(action === null
+      ? []
+      : [
+          {
+            title: 'Roll back to the previous version',
+            detail: 'Its tasks restart with the settings and image from before the last update.',
+            button: { label: 'Roll back…', does: action },
+          },
+        ]),
+    ...(mode.kind === 'replicated' && mode.replicas > 0
+      ? [
+          {
+            title: 'Stop it for now',
+            detail: 'Scale to 0. Its settings and volumes are kept.',
+            button: {
+              label: 'Scale to 0…',
+              does: { kind: 'service.scale', service: name, replicas: 0, from: mode.replicas } as const,
+            },
+          },
+        ]
+      : []),
+  ]
+}
+
+/** Links to the logs if the last failed task exited with an error code, and to the settings otherwise. */
+function getFixButton(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
+  const lastFailedTask = (tasks ?? [])
+    .filter(({ phase }) => phase === 'failed')
+    .reduce<Task | null>(
+      (newest, task) => (newest !== null && newest.since > task.since ? newest : task),
+      null,
+    )
+  return /non-zero exit/.test(lastFailedTask?.error ?? '')
+    ? { label: 'Open logs', does: { open: 'logs', name } }
+    : { label: 'Edit settings', does: { open: 'edit', name } }
+}

@@ -1,0 +1,15 @@
+// The names and IDs of the current cluster's networks, secrets and configs. Service specs refer to them by ID.
+import { useMemo } from 'react'
+import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import { useCluster } from '../../../api/cluster.ts'
+import { useSecretsAndConfigs } from '../../secrets/useSecretsAndConfigs.ts'
+
+/** The secret and config lists are empty while loading. */
+export function useSpecReferences(): SpecNames {
+  const { connection, networks } = useCluster()
+  const { objects } = useSecretsAndConfigs(connection.id)
+  return useMemo(() => {
+    const filterByKind = (kind: 'secret' | 'config') => (objects ?? []).filter((each) => each.kind === kind)
+    return { networks, secrets: filterByKind('secret'), configs: filterByKind('config') }
+  }, [networks, objects])
+}

@@ -1,0 +1,49 @@
+// The welcome page's entry point for users who have servers but no swarm.
+import { Button } from '@mantine/core'
+import { IconArrowRight } from '@tabler/icons-react'
+import { hexagonPath } from '../../ui/hexagon.ts'
+import { useStartSetup } from './useStartSetup.ts'
+import classes from '../welcome/WelcomePage.module.css'
+
+/** @param isFirst true if no cluster is saved yet, in which case the demo button is the primary one */
+export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean }) {
+  const { start, busy } = useStartSetup()
+  return (
+    <section className={classes.hero}>
+      <svg
+        className={classes.heroMark}
+        width="96"
+        height="66"
+        viewBox="0 0 96 66"
+        fill="none"
+        aria-hidden="true"
+      >
+        <g stroke="currentColor" strokeWidth="1.6" strokeLinejoin="round">
+          <path d={hexagonPath(17, 18, 15)} strokeDasharray="3 2.4" />
+          <path d={hexagonPath(48, 18, 16)} fill="currentColor" />
+          <path d={hexagonPath(79, 18, 15)} strokeDasharray="3 2.4" />
+          <path d={hexagonPath(32.5, 46, 16)} fill="var(--sd-accent-soft)" />
+          <path d={hexagonPath(63.5, 46, 16)} fill="var(--sd-accent-soft)" />
+        </g>
+      </svg>
+      <div className={classes.heroWords}>
+        <h2>Set up a new swarm</h2>
+        <p>
+          Enter servers that you can reach over SSH. Swarmdeck shows you every command first, installs
+          anything that is missing, and tests the network between the servers.
+        </p>
+      </div>
+      <div className={classes.heroActions}>
+        <Button
+          size="md"
+          {...(isFirst ? { variant: 'default' } : {})}
+          loading={busy}
+          rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
+          onClick={() => void start()}
+        >
+          Set up a swarm
+        </Button>
+      </div>
+    </section>
+  )
+}

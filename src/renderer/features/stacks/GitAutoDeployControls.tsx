@@ -1,0 +1,127 @@
+// Controls for the automation rule that deploys new commits from a stack's Git branch.
+import { Button, Checkbox, Switch } from '@mantine/core'
+import { useMutation, useQuery } from '@tanstack/react-query'
+import { useCallback } from 'react'
+import { Link } from 'react-router'
+import type { AutomationState } from '../../../shared/model/automation.ts'
+import { lastReadFromGit, type GitOrigin } from '../../../shared/model/stack.ts'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { formatSource } from '../apps/appDisplay.ts'
+import { openWebhook, useWebhookDisabledReason } from '../apps/previews/WebhookDialog.tsx'
+import { notifyError } from '../connections/notifyError.ts'
+import { revisionsQuery } from './editor/initialStackSource.ts'
+
+const followDescription =
+  'Automatically deploys new commits that change the stack’s files. If a commit is not safe to deploy unattended, you get an alert instead.'
+
+interface FollowBranchState {
+  /** Undefined while the rules are loading; null if the stack has no rule. */
+  readonly rule: AutomationState | null | undefined
+  readonly busy: boolean
+  readonly set: (follows: boolean) => void
+}
+
+export function useFollowBranch(connectionId: string, stack: string): FollowBranchState {
+  const client = useClient()
+  const { value } = useLatestStreamItem(
+    useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
+  )
+  const rule = value?.rules.find(
+    ({ when, actions: [action] }) =>
+      when.kind === 'commit' && action?.kind === 'stack.deployNewest' && action.stack === stack,
+  )
+  const change = useMutation({
+    mutationFn: async (on: boolean) => {
+      if (rule !== undefined) return client.automation.change({ id: rule.id, to: { on } })
+      const actions = [{ kind: 'stack.deployNewest', stack } as const]
+      const name = `Deploy ${stack} from Git`
+      await client.automation.add({ connectionId, name, on, when: { kind: 'commit' }, actions })
+    },
+    onError: notifyError,
+  })
+  return {
+    rule: value === null ? undefined : (rule ?? null),
+    busy: change.isPending,
+    set: (follows) => change.mutate(follows),
+  }
+}
+
+interface FollowBranchProps {
+  readonly connectionId: string
+  readonly stack: string
+}
+
+/** Returns null if the stack was not deployed from Git. */
+export function useGitOrigin(connectionId: string, stack: string): GitOrigin | null {
+  const { data } = useQuery(revisionsQuery(useClient(), connectionId, stack))
+  return lastReadFromGit(data ?? []) ?? null
+}
+
+/** Returns false if the ref is a commit hash, because auto-deploy needs a branch to watch. */
+export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
+
+export function FollowBranch({
+  connectionId,
+  stack,
+  origin,
+}: FollowBranchProps & { readonly origin: GitOrigin }) {
+  const { rule, busy, set } = useFollowBranch(connectionId, stack)
+  const blocked = useBlocked()
+  const hasWebhook = useWebhookDisabledReason() === null
+  return (
+    <>
+      {formatSource(origin)}
+      {blocked === null && (
+        <Button
+          component={Link}
+          to={address.changeStackSource(connectionId, stack)}
+          size="compact-xs"
+          ml={4}
+          px={4}
+          variant="subtle"
+          aria-label="Change the repository, branch or path"
+        >
+          Change…
+        </Button>
+      )}
+      {isBranch(origin) && rule !== undefined && (
+        <Switch
+          size="xs"
+          label="Follow this branch"
+          title={blocked ?? rule?.problem?.text ?? followDescription}
+          checked={rule?.on === true}
+          disabled={busy || blocked !== null}
+          onChange={(event) => set(event.currentTarget.checked)}
+        />
+      )}
+      {rule?.on === true && hasWebhook && (
+        <Button
+          size="compact-xs"
+          px={0}
+          variant="subtle"
+          onClick={() => openWebhook({ connectionId, repository: origin.url })}
+        >
+          Webhook…
+        </Button>
+      )}
+    </>
+  )
+}
+
+interface FollowBranchCheckboxProps {
+  readonly checked: boolean
+  readonly onChange: (checked: boolean) => void
+}
+
+/** Shown next to the Deploy button when the files come from Git. */
+export const FollowBranchCheckbox = ({ checked, onChange }: FollowBranchCheckboxProps) => (
+  <Checkbox
+    label="Follow this branch"
+    title={followDescription}
+    checked={checked}
+    onChange={(event) => onChange(event.currentTarget.checked)}
+  />
+)

@@ -1,0 +1,156 @@
+// Switches between the edit, plan and deploy steps. The step is stored in the URL so that Back works. The editor
+// stays mounted during the other steps to preserve its undo history and cursor position.
+import { Button } from '@mantine/core'
+import { IconCode } from '@tabler/icons-react'
+import { useState, type ReactNode } from 'react'
+import { useNavigate, useSearchParams } from 'react-router'
+import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/stack.ts'
+import { address } from '../../../api/addresses.ts'
+import { useClusterSelect, useOperations } from '../../../api/cluster.ts'
+import { DetailHeader } from '../../../ui/DetailHeader.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
+import { DeployProgress } from '../plan/DeployProgress.tsx'
+import { PlanStep } from '../plan/PlanStep.tsx'
+import type { JumpTarget } from './CodeEditor.tsx'
+import { EditStep } from './EditStep.tsx'
+import { draftKey, moveDraft, readDraft, type StackDraft } from './stackDraft.ts'
+import type { StartingSource } from './initialStackSource.ts'
+import classes from './Editor.module.css'
+
+export interface StackEditorStepsProps {
+  readonly connectionId: string
+  /** Null for a new stack. */
+  readonly stack: string | null
+  readonly draft: StackDraft
+  /** The baseline for comparisons. Null for a new stack or while loading. */
+  readonly starting: StartingSource | null
+  readonly onDraft: (draft: StackDraft) => void
+  readonly onDiscard: () => void
+}
+
+export function StackEditorSteps(props: StackEditorStepsProps) {
+  const { connectionId, stack, draft, starting, onDraft, onDiscard } = props
+  const [search, setSearch] = useSearchParams()
+  const navigate = useNavigate()
+  const operations = useOperations()
+  const [jump, setJump] = useState<JumpTarget | null>(null)
+  const name = stack ?? draft.name.trim()
+  const step = search.get('step')
+  const operationId = search.get('operation')
+  const goTo = (next: Readonly<Record<string, string>>) => setSearch(next)
+  const showLocation = (place: ComposeLocation) => {
+    setJump({ file: place.file, line: place.line, column: place.column })
+    goTo({})
+  }
+  const updateSource = (source: StackSource) => onDraft({ ...draft, source, operation: undefined })
+  const canPlan = stackName.safeParse(name).success
+  const isPlanning = step === 'plan' && canPlan
+  const isDeploying = step === 'deploy' && operationId !== null
+  const operation = operations.find((each) => each.id === operationId) ?? null
+  return (
+    <>
+      <div className={classes.step} hidden={isPlanning || isDeploying} data-fill>
+        <EditStep
+          connectionId={connectionId}
+          stack={stack}
+          draft={draft}
+          starting={starting}
+          jump={jump}
+          onJump={setJump}
+          onDraft={(changed) => onDraft({ ...changed, operation: undefined })}
+          onDiscard={onDiscard}
+          onPlan={() => goTo({ step: 'plan' })}
+        />
+      </div>
+      {isPlanning && (
+        <PlanStep
+          connectionId={connectionId}
+          stack={name}
+          planned={draft}
+          choices={{ prune: search.has('prune'), resolveImage: 'always' }}
+          renderHead={(note) => (
+            <StepHead
+              connectionId={connectionId}
+              stack={name}
+              title="Plan"
+              note={<PlanNote source={draft.source}>{note}</PlanNote>}
+            >
+              <Button
+                variant="default"
+                leftSection={<IconCode size={15} stroke={1.6} aria-hidden />}
+                onClick={() => goTo({})}
+              >
+                Edit files
+              </Button>
+            </StepHead>
+          )}
+          onShow={showLocation}
+          onSource={updateSource}
+          onCancel={() => goTo({})}
+          onAccepted={(accepted) => {
+            const key = draftKey(connectionId, stack)
+            // Link the draft to the deploy only if the user has not edited the files in the meantime.
+            if ((readDraft(key) ?? draft).source === draft.source)
+              onDraft({ ...draft, operation: accepted.id })
+            moveDraft(key, draftKey(connectionId, name))
+            const query = new URLSearchParams({ step: 'deploy', operation: accepted.id })
+            void navigate(`${address.editStack(connectionId, name)}?${query.toString()}`, { replace: true })
+          }}
+        />
+      )}
+      {isDeploying && (
+        <DetailPage
+          head={<StepHead connectionId={connectionId} stack={name} title="Deploy" note={undefined} />}
+        >
+          <DeployProgress
+            connectionId={connectionId}
+            stack={name}
+            operation={operation}
+            files={{
+              source: draft.source,
+              onChange: (source) => {
+                updateSource(source)
+                goTo({ step: 'plan' })
+              },
+            }}
+            onEdit={() => goTo({})}
+            onPlanAgain={() => goTo({ step: 'plan' })}
+          />
+        </DetailPage>
+      )}
+    </>
+  )
+}
+
+interface StepHeadProps {
+  readonly connectionId: string
+  readonly stack: string
+  readonly title: string
+  readonly note: ReactNode
+  readonly children?: ReactNode
+}
+
+function StepHead({ connectionId, stack, title, note, children }: StepHeadProps) {
+  const stackExists = useClusterSelect(({ services }) => services.some((service) => service.stack === stack))
+  return (
+    <DetailHeader
+      crumb={
+        stackExists
+          ? { label: stack, to: address.stack(connectionId, stack) }
+          : { label: 'Stacks', to: address.stacks(connectionId) }
+      }
+      title={stackExists ? title : `${title}: ${stack}`}
+      note={note}
+      actions={children}
+    />
+  )
+}
+
+function PlanNote({ source, children }: { readonly source: StackSource; readonly children: ReactNode }) {
+  return (
+    <>
+      {source.compose.join(' + ')}
+      {children !== undefined && <> {children}</>}
+    </>
+  )
+}

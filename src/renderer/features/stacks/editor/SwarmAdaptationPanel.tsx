@@ -1,0 +1,252 @@
+// Lists the changes that adapt single-host Compose files to Swarm, each with a reason, a toggle and options.
+import { Button, Select, Switch, TextInput } from '@mantine/core'
+import { useDebouncedValue } from '@mantine/hooks'
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
+import { Link } from 'react-router'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type {
+  Adaptation,
+  AdaptChoices,
+  ComposeLocation,
+  StackSource,
+} from '../../../../shared/model/stack.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { address } from '../../../api/addresses.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
+import { errorData } from '../../../api/followStream.ts'
+import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { openDialog } from '../../../ui/openDialog.tsx'
+import type { Status } from '../../../ui/status.ts'
+import { useBlocked } from '../../actions/useBlocked.ts'
+import { BuildDialog, useBuildNodes } from '../BuildDialog.tsx'
+import { sourceKey } from '../sourceCacheKey.ts'
+import classes from './Editor.module.css'
+import { byPosition } from './problemOrder.ts'
+import { useStacksBlock } from '../../people/useStackScope.ts'
+
+export interface SwarmAdaptationPanelProps {
+  readonly stack: string
+  readonly source: StackSource
+  readonly onApply: (source: StackSource) => void
+  readonly onShow: (place: ComposeLocation) => void
+  readonly onClose: () => void
+}
+
+const effectStatuses: Readonly<
+  Record<Adaptation['effect'], { readonly status: Status; readonly word: string }>
+> = {
+  changed: { status: 'ok', word: 'Changed' },
+  dropped: { status: 'warn', word: 'Dropped' },
+  refused: { status: 'bad', word: 'Not possible' },
+  asked: { status: 'hold', word: 'Choose' },
+}
+
+export function SwarmAdaptationPanel({ stack, source, onApply, onShow, onClose }: SwarmAdaptationPanelProps) {
+  const client = useClient()
+  const [choices, setChoices] = useState<AdaptChoices>({})
+  const [debouncedChoices] = useDebouncedValue(choices, 250)
+  const clusterNodes = useClusterSelect((state) => state.nodes)
+  const dataNodes = useMemo(() => getDataNodes([...clusterNodes.values()]), [clusterNodes])
+  const query = useQuery({
+    queryKey: ['adapt', sourceKey(source), stack, debouncedChoices, dataNodes],
+    queryFn: ({ signal }) =>
+      client.stacks.adapt({ source, stack, choices: debouncedChoices, ...dataNodes }, { signal }),
+    gcTime: 0,
+    staleTime: Infinity,
+    retry: false,
+    placeholderData: keepPreviousData,
+  })
+  const choose = (id: string, patch: AdaptChoices[string]) =>
+    setChoices({ ...choices, [id]: { ...choices[id], ...patch } })
+  const adaptations = (query.data?.adaptations ?? []).toSorted(byPosition(source))
+  const on = adaptations.filter((each) => each.on).length
+  return (
+    <aside className={classes.adapt} aria-label="Adapt to the swarm">
+      <header>
+        <h2>Adapt to the swarm</h2>
+        <span>{query.data === undefined ? '' : adaptations.length}</span>
+        <Button variant="subtle" size="xs" onClick={onClose}>
+          Close
+        </Button>
+      </header>
+      <div className={classes.adaptList}>
+        {query.error !== null && (
+          <ErrorNotice error={errorData(query.error)} onRetry={() => void query.refetch()} />
+        )}
+        {query.isPending && <LoadingRows label="Checking the files for Swarm compatibility" />}
+        {query.data !== undefined && adaptations.length === 0 && (
+          <p className={classes.quiet}>Nothing to adapt. These files are compatible with Swarm.</p>
+        )}
+        <ul>
+          {adaptations.map((each) => (
+            <li key={each.id} data-effect={each.effect}>
+              <AdaptationItem
+                adaptation={each}
+                text={choices[each.id]?.text ?? each.text}
+                onChoose={(patch) => choose(each.id, patch)}
+                onShow={onShow}
+              />
+            </li>
+          ))}
+        </ul>
+      </div>
+      <footer>
+        <Button
+          size="md"
+          disabled={query.data === undefined || query.isFetching || debouncedChoices !== choices || on === 0}
+          onClick={() => {
+            if (query.data !== undefined) onApply(query.data.source)
+          }}
+        >
+          {on === 1 ? 'Apply 1 change' : `Apply ${on} changes`}
+        </Button>
+      </footer>
+    </aside>
+  )
+}
+
+/**
+ * Returns the nodes that can store volume data. Workers come first, because a full disk on a manager can stop
+ * the cluster. Managers are included for services that must run on a manager.
+ */
+function getDataNodes(all: readonly SwarmNode[]): { nodes: string[]; managers: string[] } {
+  const nodes = all
+    .filter(({ state, availability }) => state === 'ready' && availability === 'active')
+    .sort((a, b) => b.role.localeCompare(a.role) || a.hostname.localeCompare(b.hostname))
+  const names = (of: readonly SwarmNode[]): string[] => of.map(({ hostname }) => hostname)
+  return { nodes: names(nodes), managers: names(nodes.filter(({ role }) => role === 'manager')) }
+}
+
+interface AdaptationItemProps {
+  readonly adaptation: Adaptation
+  readonly text: string | null
+  readonly onChoose: (patch: AdaptChoices[string]) => void
+  readonly onShow: (place: ComposeLocation) => void
+}
+
+function AdaptationItem({ adaptation, text, onChoose, onShow }: AdaptationItemProps) {
+  const { title, reason, hint, on, switchable, ways, way, place, effect, service } = adaptation
+  const { status, word } = effectStatuses[effect]
+  return (
+    <>
+      <div className={classes.adaptHead}>
+        <StatusLabel status={status}>{word}</StatusLabel>
+        {place !== null && (
+          <Button
+            variant="subtle"
+            size="xs"
+            aria-label={`Show ${place.file}, line ${place.line}`}
+            onClick={() => onShow(place)}
+          >
+            line {place.line}
+          </Button>
+        )}
+      </div>
+      {switchable ? (
+        <Switch
+          label={service === null ? title : `${service}: ${title}`}
+          checked={on}
+          onChange={(event) => onChoose({ on: event.currentTarget.checked })}
+        />
+      ) : (
+        <p className={classes.adaptTitle}>{service === null ? title : `${service}: ${title}`}</p>
+      )}
+      <p className={classes.quiet}>
+        {reason} {hint}
+      </p>
+      {ways.length > 1 && (
+        <Select
+          aria-label={`Method: ${title}`}
+          data={ways.map(({ id, label }) => ({ value: id, label }))}
+          value={way}
+          onChange={(value) => {
+            if (value !== null) onChoose({ way: value })
+          }}
+        />
+      )}
+      {text !== null && (
+        <TextInput
+          aria-label={`Value: ${title}`}
+          value={text}
+          onChange={(event) => onChoose({ text: event.currentTarget.value })}
+          autoComplete="off"
+          spellCheck={false}
+        />
+      )}
+      {(way === 'nfs' || way === 'cifs') && <TestShareLink typed={text ?? ''} />}
+      {adaptation.build !== undefined && (
+        <BuildButton
+          adaptation={adaptation}
+          image={text ?? ''}
+          onImage={(image) => onChoose({ text: image })}
+        />
+      )}
+    </>
+  )
+}
+
+/** Links to the share test on the New volume page. The draft is preserved while the user is there. */
+function TestShareLink({ typed }: { readonly typed: string }) {
+  const page = address.newVolume(useConnectionId())
+  if (useStacksBlock() !== null) return null
+  return (
+    <p className={classes.quiet}>
+      <Link to={`${page}?share=${encodeURIComponent(typed)}`}>Test it on the nodes</Link> before a service
+      relies on it. If you save the share there, you can select it here by name.
+    </p>
+  )
+}
+
+// For services with a `build` section: builds the image on a node and pushes it to a registry.
+
+interface BuildButtonProps {
+  readonly adaptation: Adaptation
+  /** The image name currently in the input. */
+  readonly image: string
+  /** Called if the user changes the name in the build dialog. */
+  readonly onImage: (image: string) => void
+}
+
+function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
+  const connectionId = useClusterSelect((state) => state.connection.id)
+  const blocked = useBlocked('cluster')
+  const nodes = useBuildNodes()
+  const { build } = adaptation
+  if (build === undefined) return null
+  // Use `build.image`, which has its variables resolved, unless the input has changed since it was computed.
+  const image = typed === adaptation.text ? build.image : typed
+  const open = () =>
+    openDialog(
+      `Build ${image}`,
+      (control) => (
+        <BuildDialog
+          connectionId={connectionId}
+          control={control}
+          image={image}
+          build={build}
+          nodes={nodes}
+          onAccepted={(_, builtImage) => {
+            if (builtImage !== image) onImage(builtImage)
+          }}
+        />
+      ),
+      640,
+    )
+  return (
+    <DisabledReason reason={blocked}>
+      <Button
+        size="xs"
+        variant="default"
+        style={{ alignSelf: 'flex-start' }}
+        aria-label={`Build ${image}…`}
+        onClick={open}
+      >
+        Build image…
+      </Button>
+    </DisabledReason>
+  )
+}

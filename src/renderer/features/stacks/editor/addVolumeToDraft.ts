@@ -1,0 +1,102 @@
+// Adds a volume to a stack's draft when the user opens the stack editor from the Storage page.
+import type { QueryClient } from '@tanstack/react-query'
+import type { Client } from '../../../../shared/contract/index.ts'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import { passwordVariable, volumeEntry } from '../../../../shared/storage/shareOptions.ts'
+import { escapePassword } from '../../../../shared/storage/volumeOptions.ts'
+import { emptyFile, fileOf, sourceOf, withText } from './sourceEdits.ts'
+import { draftKey, fingerprint, readDraft, type StackDraft } from './stackDraft.ts'
+import { startingSourceQuery } from './initialStackSource.ts'
+import { withMount, withVolume } from './insertVolume.ts'
+
+export interface VolumeForFile {
+  readonly name: string
+  /** The volume's driver options. Any password in them is replaced with a variable. */
+  readonly options: Readonly<Record<string, string>>
+  /** The volume already exists under exactly this name, without a stack prefix. */
+  readonly keepsName?: boolean
+  /** The share's password, if known. It is stored in a variable. */
+  readonly password?: string
+}
+
+const entryOf = ({ name, options, keepsName = false }: VolumeForFile, variable: string): string[] =>
+  volumeEntry(options, keepsName ? name : undefined, variable)
+const withPassword = (
+  source: StackSource,
+  { password = '' }: VolumeForFile,
+  variable: string,
+): StackSource =>
+  password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
+const defaultPasswordVariable = 'SHARE_PASSWORD'
+/** Chooses the variable for the share's password. Avoids the default name if another share already uses it. */
+const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
+  files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
+    ? passwordVariable(name)
+    : defaultPasswordVariable
+
+/** Creates a draft with one service that mounts the volume. */
+export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {
+  const text = withMount(
+    withVolume(emptyFile, volume.name, entryOf(volume, defaultPasswordVariable)),
+    'web',
+    volume.name,
+    target,
+  )
+  return {
+    name: '',
+    source: withPassword(sourceOf(text), volume, defaultPasswordVariable),
+    begun: fingerprint(sourceOf(emptyFile)),
+  }
+}
+
+/**
+ * Adds the volume to an existing stack, starting from its open draft if any. Throws if its files cannot be read.
+ * @param mount the service's name in the file and the target path, or null to only declare the volume
+ */
+export async function draftWithVolume(
+  from: {
+    readonly client: Client
+    readonly queries: QueryClient
+    readonly connectionId: string
+    readonly stack: string
+  },
+  volume: VolumeForFile,
+  mount: { readonly service: string; readonly target: string } | null,
+): Promise<StackDraft> {
+  const { client, queries, connectionId, stack } = from
+  const key = draftKey(connectionId, stack)
+  const existingDraft = readDraft(key)
+  const read = async (): Promise<StackDraft> => {
+    const starting = await queries.fetchQuery(startingSourceQuery(client, connectionId, stack))
+    return { name: stack, source: starting.source, begun: fingerprint(starting.source) }
+  }
+  const draft = existingDraft ?? (await read())
+  return { ...draft, source: sourceWithVolume(draft.source, volume, mount) }
+}
+
+/** Declares the volume in the first Compose file, and mounts it in the first file that has the service. */
+export function sourceWithVolume(
+  source: StackSource,
+  volume: VolumeForFile,
+  mount: { readonly service: string; readonly target: string } | null,
+): StackSource {
+  const variable = variableFor(source, volume)
+  const textOf = (path: string): string => fileOf(source, path)?.text ?? ''
+  const [firstComposePath = ''] = source.compose
+  const withEntry = withPassword(
+    withText(
+      source,
+      firstComposePath,
+      withVolume(textOf(firstComposePath), volume.name, entryOf(volume, variable)),
+    ),
+    volume,
+    variable,
+  )
+  if (mount === null) return withEntry
+  for (const path of source.compose) {
+    const text = fileOf(withEntry, path)?.text ?? ''
+    const mounted = withMount(text, mount.service, volume.name, mount.target)
+    if (mounted.trimEnd() !== text.trimEnd()) return withText(withEntry, path, mounted)
+  }
+  return withEntry
+}

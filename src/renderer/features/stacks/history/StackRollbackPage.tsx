@@ -1,0 +1,84 @@
+// Shows the plan for rolling a stack back to an earlier revision, and lets the user deploy it.
+import { Button } from '@mantine/core'
+import { IconCode } from '@tabler/icons-react'
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import { useNavigate, useParams } from 'react-router'
+import { address } from '../../../api/addresses.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useConnectionId } from '../../../api/cluster.ts'
+import { DetailHeader } from '../../../ui/DetailHeader.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
+import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { draftKey, isDirty, saveDraft, readDraft } from '../editor/stackDraft.ts'
+import { revisionQuery } from '../editor/initialStackSource.ts'
+import { PlanStep } from '../plan/PlanStep.tsx'
+
+export function RestorePage() {
+  const { stack = '', revision: id = '' } = useParams()
+  const connectionId = useConnectionId()
+  const client = useClient()
+  const navigate = useNavigate()
+  const { data, error, refetch } = useQuery(revisionQuery(client, connectionId, stack, id))
+  const planned = useMemo(() => ({ revision: id }), [id])
+  const history = address.stackHistory(connectionId, stack)
+  const crumb = { label: stack, to: history }
+  if (data === undefined) {
+    return (
+      <DetailPage
+        head={<DetailHeader crumb={crumb} title="Roll back" />}
+        loading="Reading the revision"
+        error={error}
+        onRetry={() => void refetch()}
+      />
+    )
+  }
+  const { revision, source, plan } = data
+  const draft = readDraft(draftKey(connectionId, stack))
+  const editBlockedReason =
+    draft !== null && isDirty(draft)
+      ? `The editor has undeployed changes to ${stack}. Discard them first`
+      : null
+  const edit = () => {
+    // The empty fingerprint marks the draft as edited, since these files are not the latest revision.
+    saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
+    void navigate(address.editStack(connectionId, stack))
+  }
+  return (
+    <PlanStep
+      connectionId={connectionId}
+      stack={stack}
+      planned={planned}
+      choices={{ prune: undefined, resolveImage: plan?.resolveImage ?? 'always' }}
+      confirmLabel={`Roll back to revision ${revision.number}`}
+      renderHead={(note) => (
+        <DetailHeader
+          crumb={crumb}
+          title={`Roll back to revision ${revision.number}`}
+          note={
+            <>
+              revision {revision.number} {note}
+              {(source.kept ?? []).length > 0 && ' · secrets named in the files keep their current values'}
+            </>
+          }
+          actions={
+            <DisabledReason reason={editBlockedReason}>
+              <Button
+                variant="default"
+                leftSection={<IconCode size={15} stroke={1.6} aria-hidden />}
+                onClick={edit}
+              >
+                Edit these files
+              </Button>
+            </DisabledReason>
+          }
+        />
+      )}
+      onCancel={() => void navigate(history)}
+      onAccepted={(accepted) => {
+        const query = new URLSearchParams({ step: 'deploy', operation: accepted.id })
+        void navigate(`${address.editStack(connectionId, stack)}?${query.toString()}`, { replace: true })
+      }}
+    />
+  )
+}

@@ -1,0 +1,201 @@
+// Lets the user add a new volume to a stack file, mount it in a service, or create it on nodes.
+import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
+import { useState } from 'react'
+import { z } from 'zod'
+import { volumeName } from '../../../shared/actions/storage.ts'
+import { volumeYaml } from '../../../shared/storage/shareOptions.ts'
+import { commandLine } from '../../../shared/actions/index.ts'
+import { useCluster } from '../../api/cluster.ts'
+import { CommandLine } from '../../ui/CommandLine.tsx'
+import { CopyButton } from '../../ui/CopyButton.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+import { Panel } from '../../ui/Panel.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { MountDialog } from './MountDialog.tsx'
+import { useAddToStack } from './useAddToStack.tsx'
+import classes from './Storage.module.css'
+
+type Options = Readonly<Record<string, string>>
+
+export interface VolumeTargetPanelProps {
+  /** Null until the share form is valid. */
+  readonly options: Options | null
+  /** The share profile whose saved password replaces the masked password in `options`. */
+  readonly profile: string | undefined
+  /** The typed password, which becomes a stack variable. */
+  readonly password: string
+  /** Set if the share is untested or failed its test. */
+  readonly warning?: string | null
+  /** Set if the share must be tested before it can be used. */
+  readonly blockedReason?: string | null
+  readonly onSkipTest?: () => void
+}
+
+const targetChoices = [
+  { value: 'stack', label: 'In a stack' },
+  { value: 'service', label: 'In a service' },
+  { value: 'nodes', label: 'On nodes' },
+]
+
+const nameField = z.object({ name: volumeName })
+
+export function VolumeTargetPanel({
+  options,
+  profile,
+  password,
+  warning = null,
+  blockedReason = null,
+  onSkipTest,
+}: VolumeTargetPanelProps) {
+  const form = useFormState({
+    initial: { way: 'stack', name: '' },
+    validate: (values) => validate(nameField, values),
+    quietIfEmpty: ['name'],
+  })
+  const { way } = form.values
+  const sectionProps = {
+    name: form.data?.name ?? 'data',
+    options: options ?? {},
+    profile,
+    password,
+    disabledReason:
+      options === null
+        ? 'Enter the share’s details first'
+        : form.isValid
+          ? blockedReason
+          : 'Enter a volume name',
+  }
+  return (
+    <Panel title="Use the volume">
+      <div className={classes.form}>
+        <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
+        <SegmentedControl aria-label="Where it is used" data={targetChoices} {...form.field('way')} />
+        {warning !== null && (
+          <div className={classes.warning}>
+            <StatusLabel status="warn">{warning}</StatusLabel>
+            {blockedReason !== null && (
+              <Button size="compact-xs" variant="subtle" onClick={onSkipTest}>
+                Continue without testing
+              </Button>
+            )}
+          </div>
+        )}
+        {way === 'stack' && <AddToStackSection {...sectionProps} isDescribed={options !== null} />}
+        {way === 'service' && <MountInServiceSection {...sectionProps} />}
+        {way === 'nodes' && <CreateOnNodesSection {...sectionProps} />}
+      </div>
+    </Panel>
+  )
+}
+
+interface SectionProps {
+  readonly name: string
+  readonly options: Options
+  readonly profile: string | undefined
+  readonly password: string
+  readonly disabledReason: string | null
+}
+
+function AddToStackSection({
+  name,
+  options,
+  password,
+  disabledReason,
+  isDescribed,
+}: SectionProps & { readonly isDescribed: boolean }) {
+  const { connection } = useCluster()
+  const addToStack = useAddToStack(connection.id)
+  const yaml = volumeYaml(name, options)
+  return (
+    <>
+      <p className={classes.description}>
+        Declare the volume in the stack’s file. Each node creates it automatically when a task starts there.
+      </p>
+      {isDescribed && (
+        <div className={classes.yamlBox}>
+          <pre className={classes.yaml} tabIndex={0} aria-label="Entry for a stack’s file">
+            {yaml.trimEnd()}
+          </pre>
+          <CopyButton text={yaml} label="Copy the stack entry" />
+        </div>
+      )}
+      <div>
+        <DisabledReason reason={disabledReason}>
+          <Button onClick={() => addToStack({ name, options, password })}>Use in a stack…</Button>
+        </DisabledReason>
+      </div>
+    </>
+  )
+}
+
+function MountInServiceSection({ name, options, profile, disabledReason }: SectionProps) {
+  const { connection, services } = useCluster()
+  const blocked = useBlocked('cluster')
+  const noServicesReason = services.length === 0 ? 'This cluster has no services yet' : null
+  const mount = () =>
+    openDialog(`Mount ${name} in a service`, (control) => (
+      <MountDialog
+        connectionId={connection.id}
+        services={services.map((service) => service.name)}
+        volume={{ name, options, profile }}
+        control={control}
+      />
+    ))
+  return (
+    <>
+      <p className={classes.description}>Mount the volume in an existing service. This restarts its tasks.</p>
+      <div>
+        <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
+          <Button onClick={mount}>Mount in a service…</Button>
+        </DisabledReason>
+      </div>
+    </>
+  )
+}
+
+function CreateOnNodesSection({ name, options, profile, disabledReason }: SectionProps) {
+  const { nodes } = useCluster()
+  const act = useActionDialog()
+  const blocked = useBlocked('cluster')
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const selectedNodeIds = nodes.flatMap(({ id }) => (excluded.has(id) ? [] : id))
+  const action = {
+    kind: 'volume.create',
+    name,
+    nodes: selectedNodeIds,
+    options: { ...options },
+    ...(profile === undefined ? {} : { profile }),
+  } as const
+  const toggle = (id: string) =>
+    setExcluded((before) => {
+      const next = new Set(before)
+      if (!next.delete(id)) next.add(id)
+      return next
+    })
+  return (
+    <>
+      <p className={classes.description}>
+        Create the volume now. Services and containers can then mount it by name.
+      </p>
+      <fieldset className={classes.nodes}>
+        <legend className={classes.description}>On these nodes</legend>
+        {nodes.map(({ id, hostname }) => (
+          <Checkbox key={id} label={hostname} checked={!excluded.has(id)} onChange={() => toggle(id)} />
+        ))}
+      </fieldset>
+      <CommandLine commands={commandLine({ ...action, driver: 'local', labels: {} })} />
+      <div>
+        <DisabledReason
+          reason={blocked ?? disabledReason ?? (selectedNodeIds.length === 0 ? 'Choose a node' : null)}
+        >
+          <Button onClick={() => act(action)}>Create on nodes…</Button>
+        </DisabledReason>
+      </div>
+    </>
+  )
+}
