@@ -84,7 +84,7 @@ export class ConnectionList {
     this.#saved.delete(id)
   }
 
-  /** @param hop 0 for the target, 1 and up for jump hosts, or `sudoHop` for the target's sudo password */
+  /** @param hop 0 for the target, 1 and up for jump hosts, or `SUDO_HOP` for the target's sudo password */
   async saveSecret(id: string, secret: string, hop: number): Promise<void> {
     const { name, endpoint } = this.get(id)
     if (hop >= hopsOf(endpoint).length) {

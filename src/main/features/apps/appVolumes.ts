@@ -76,7 +76,7 @@ const hostnameConstraint = (hostname: string): string => `node.hostname==${hostn
 /**
  * Replaces the service's volumes and keeps its other mounts. A user's node constraint takes precedence over
  * pinning to the data.
- * @param pinned hostname of the node that the service was pinned to before
+ * @param previousHostname hostname of the node that the service was pinned to before
  */
 export function withVolumes(
   spec: RawSpec,

@@ -247,7 +247,7 @@ class RequestLog {
   }
 }
 
-/** Adds the service's name to each log line, and records in `waits` what the service is waiting for. */
+/** Adds the service's name to each log line, and records in `waitReasons` what the service is waiting for. */
 const withServiceName = (name: string, follower: Follower, waitReasons: Map<string, string>): Follower => ({
   ...follower,
   poll: async (...context) => {

@@ -53,7 +53,7 @@ interface Form extends Pick<Access, 'passwordAs'> {
   readonly prefix?: string
 }
 
-/** Returns the first unused name: `preferred`, `fallback`, or `fallback` with a numeric suffix. */
+/** Returns the first unused name: `preferredName`, `fallback`, or `fallback` with a numeric suffix. */
 function findFreeName(
   preferredName: string,
   fallback: string,

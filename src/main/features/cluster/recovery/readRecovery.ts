@@ -163,7 +163,7 @@ function lastKnownManagers(membership: SwarmMembership, known: readonly KnownNod
   return [...found.values()].sort((one, other) => byName(one.name, other.name))
 }
 
-/** @param seen the last recorded state of this node */
+/** @param lastKnownNode the last recorded state of this node */
 function getConnectedNodeState(
   { state, manager, error }: SwarmMembership,
   lastKnownNode: KnownNodeEntry | undefined,

@@ -16,7 +16,7 @@ export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =
 /**
  * Keeps passwords and variables. The Compose file is merged, and the template wins conflicts. Other edited files
  * are kept unchanged. Throws the same errors as `fillTemplate`.
- * @param before the source of the last deploy
+ * @param deployedSource the source of the last deploy
  */
 export async function upgradeTemplate(
   template: Template,
