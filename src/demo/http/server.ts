@@ -2,6 +2,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createServer } from 'node:http'
 import { pipeline, Readable } from 'node:stream'
+import { z } from 'zod'
 import { demoNodeHeader } from '../../shared/swarm/demoNode.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -16,14 +17,47 @@ import { hostRoutes } from './hostRoutes.ts'
 import { imageRoutes } from './imageRoutes.ts'
 import { logRoutes } from './logs.ts'
 import { readRoutes } from './readRoutes.ts'
-import { registryRoutes } from './registryRoutes.ts'
-import type { RouteResponse, Route } from './router.ts'
+import type { Route, RouteResponse } from './router.ts'
 import { readBody, createRouter } from './router.ts'
 import { secretRoutes } from './secretRoutes.ts'
 import { statsRoutes } from './statsRoutes.ts'
 import { needsManager, notManager, swarmRoutes } from './swarmRoutes.ts'
 import { getDefaultNode } from './views.ts'
 import { volumeRoutes } from './volumeRoutes.ts'
+
+const authBodySchema = z.looseObject({
+  username: z.string().optional(),
+  password: z.string().optional(),
+  identitytoken: z.string().optional(),
+  serveraddress: z.string().default('https://index.docker.io/v1/'),
+})
+const DEMO_REGISTRY = 'registry.example.com'
+
+/**
+ * POST /auth. The demo's own registry accepts any password except `wrong`. All other registries are
+ * unreachable, so that made-up credentials are never saved for a real registry.
+ */
+const registryRoutes: readonly Route[] = [
+  {
+    method: 'POST',
+    path: '/auth',
+    handle: async ({ body }) => {
+      const { serveraddress, password } = await body(authBodySchema)
+      const host = serveraddress.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
+      if (host !== DEMO_REGISTRY)
+        throw new DockerApiError(
+          500,
+          `Get "https://${host}/v2/": dial tcp: lookup ${host}: no such host (the demo reaches ${DEMO_REGISTRY} only)`,
+        )
+      if (password === 'wrong')
+        throw new DockerApiError(
+          401,
+          `Get "https://${host}/v2/": unauthorized: authentication required (the demo accepts any other password)`,
+        )
+      return { json: { Status: 'Login Succeeded', IdentityToken: '' } }
+    },
+  },
+]
 
 /** The caller must call `listen`. The simulation advances to `now()` before each request. */
 export function createEngineServer(simulation: Simulation, now: () => number): Server {

@@ -11,9 +11,8 @@ import { seedApps } from './apps.ts'
 import { getSeededCreationTime, seedHistory } from './history.ts'
 import { addEngineNetworks, addStackNetwork } from './networks.ts'
 import { addNodes } from './nodes.ts'
-import { toServiceSpec } from './servicePlan.ts'
+import { type ServicePlan, toServiceSpec } from './servicePlan.ts'
 import { plans } from './demoServices.ts'
-import { scalePlans } from './scale.ts'
 
 export const demoIncidents: IncidentConfig = {
   crashes: new Map([['shop_checkout', 137]]),
@@ -26,6 +25,36 @@ const DAY_MS = 86_400_000
 /** The content of the demo's configs. */
 const configText =
   'global:\n  scrape_interval: 15s\n\nscrape_configs:\n  - job_name: nodes\n    dns_sd_configs:\n      - names: [tasks.node-exporter]\n        type: A\n        port: 9100\n'
+
+const teams = ['orders', 'billing', 'catalog', 'media', 'search', 'mail', 'reports', 'stock', 'maps', 'chat']
+const components = [
+  ['web', 'nginx:1.27-alpine'],
+  ['api', 'registry.example.com/platform/api:5.4.1'],
+  ['worker', 'registry.example.com/platform/worker:5.4.1'],
+  ['scheduler', 'registry.example.com/platform/scheduler:2.0.3'],
+  ['cache', 'redis:7.4-alpine'],
+  ['queue', 'rabbitmq:4.0-alpine'],
+  ['index', 'registry.example.com/platform/index:1.18.0'],
+  ['metrics', 'prom/statsd-exporter:v0.28.0'],
+] as const
+
+/**
+ * Generates additional services for performance tests with a large swarm.
+ * Eight services per stack, averaging just over ten replicas per service.
+ */
+function scalePlans(count: number): ServicePlan[] {
+  return Array.from({ length: count }, (_, at): ServicePlan => {
+    const stackNumber = Math.floor(at / components.length)
+    const [name, image] = components[at % components.length] ?? components[0]
+    return {
+      stack: `${teams[stackNumber % teams.length] ?? 'team'}-${Math.floor(stackNumber / teams.length) + 1}`,
+      name,
+      image,
+      replicas: 1 + ((at * 7) % 20),
+      networks: ['net'],
+    }
+  })
+}
 
 /** Tasks start out running, except for jobs and tasks that cannot be scheduled. */
 export function seedSwarm(

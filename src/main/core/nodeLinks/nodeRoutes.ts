@@ -3,18 +3,20 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import { getOsUsername } from '../ssh/sshConfig.ts'
+import { resolveSshRoute } from '../ssh/sshRoute.ts'
+import { getCustomIdentityFiles } from '../ssh/sshSettings.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
-import { resolveConnectionRoute } from './connectionRoute.ts'
 import type { FallbackManager } from './nodeLinks.ts'
 import type { LinkRow } from './nodeLinkTable.ts'
 import type { NodeConnection } from './nodeConnection.ts'
 import type { CustomRoutes } from './customRoutes.ts'
 import {
+  type ConnectionRoute,
+  type RouteCandidate,
   getRouteCandidates,
   getRoutesForLogin,
-  type RouteCandidate,
-  type ConnectionRoute,
 } from './routeCandidates.ts'
 
 /** The current route of a cluster connection. `parked` means that the user disconnected it. */
@@ -121,4 +123,19 @@ function createNoRouteError({ hostname }: LinkRow, { kind }: Endpoint): AppError
       `A TLS connection only reaches a single node, so it cannot reach ${name}.`,
     )
   return new AppError('nodeLink.none', `The swarm does not report a usable address for ${name}.`)
+}
+
+/** Resolves a cluster connection against ~/.ssh/config. Routes to the other nodes are derived from the result. */
+async function resolveConnectionRoute(
+  endpoint: Endpoint,
+  secrets: EndpointSecrets,
+  deps: LinkDeps,
+): Promise<ConnectionRoute> {
+  const user = getOsUsername(deps)
+  if (endpoint.kind !== 'ssh') return { endpoint, secrets, jumps: [], keyFiles: [], user }
+  const hops = await resolveSshRoute(endpoint, deps)
+  const { settings } = hops.at(-1) ?? {}
+  const keyFiles =
+    endpoint.auth.kind === 'auto' && settings ? getCustomIdentityFiles(settings, deps.homeDir) : []
+  return { endpoint, secrets, jumps: hops.slice(0, -1).map(({ hop }) => hop), keyFiles, user }
 }

@@ -1,8 +1,7 @@
 // An authenticated SSH connection, implemented with either ssh2 or the system's ssh.
 import type { Duplex, Readable } from 'node:stream'
-import type { Client } from 'ssh2'
+import type { Client, ClientChannel } from 'ssh2'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
-import { openChannel } from './sshChannel.ts'
 
 /** The subset of ssh2's channel API that is used. Both 'exit' and 'close' carry a command's exit code. */
 export interface Channel extends Duplex {
@@ -76,4 +75,31 @@ export function wrapSsh2Client(client: Client): HopClient {
     end: () => void client.end(),
     destroy: () => void client.destroy(),
   }
+}
+
+/** Opens an SSH channel. If it opens after the signal has aborted, it is closed immediately. */
+
+function openChannel(
+  signal: AbortSignal,
+  open: (done: (error: Error | undefined, channel: ClientChannel) => void) => void,
+): Promise<ClientChannel> {
+  return new Promise((resolve, reject) => {
+    const reason = (): Error => (signal.reason instanceof Error ? signal.reason : new Error('stopped'))
+    if (signal.aborted) return reject(reason())
+    const stop = (): void => reject(reason())
+    signal.addEventListener('abort', stop, { once: true })
+    try {
+      open((error, channel) => {
+        signal.removeEventListener('abort', stop)
+        if (error) reject(error)
+        else if (signal.aborted) {
+          channel.close()
+          channel.resume()
+        } else resolve(channel)
+      })
+    } catch (error) {
+      signal.removeEventListener('abort', stop)
+      reject(error instanceof Error ? error : new Error(String(error)))
+    }
+  })
 }

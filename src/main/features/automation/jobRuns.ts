@@ -1,15 +1,43 @@
 // Supports rules that run a Swarm job: reports the job's state and removes containers from earlier runs.
+import { z } from 'zod'
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
+import { removeContainer } from '../../core/containers/createContainer.ts'
 import type { Core } from '../../core/core.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import { findService } from './findService.ts'
-import { pruneJobContainers } from './pruneJobContainers.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
+
+/** The number of stopped containers to keep on each node, so that their logs remain available. */
+const CONTAINERS_TO_KEEP = 5
+const containers = list(z.object({ Id: z.string(), Created: z.number() }))
+
+/**
+ * Each run of a job leaves a stopped container behind, because Docker's task history limit does not apply to
+ * jobs.
+ * Removes all but the newest stopped containers of a job on one node, and returns the number removed.
+ */
+async function pruneJobContainers(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
+  const about = 'the containers of earlier runs'
+  const filters = { label: [`com.docker.swarm.service.id=${serviceId}`], status: ['exited'] }
+  const raw = await requestJson(
+    node,
+    { path: '/containers/json', query: { all: 'true', filters }, about },
+    signal,
+  )
+  const old = parseRecord(containers, raw, about)
+    .toSorted((a, b) => b.Created - a.Created)
+    .slice(CONTAINERS_TO_KEEP)
+  for (const { Id } of old) await removeContainer(node, Id, signal)
+  return old.length
+}
 
 export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLinks'>) {
   const jobOf = (connectionId: string, action: Action): Service | null => {

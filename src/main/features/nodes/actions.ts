@@ -1,4 +1,6 @@
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import type { Engine } from '../../core/docker/engine.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
@@ -13,7 +15,6 @@ import { labelsPreview } from './labelsPreview.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { openPort as openPortAction } from './network/openPortAction.ts'
 import { testOverlay as testOverlayAction } from './network/overlay/testOverlayAction.ts'
-import { checkPromotion } from './checkPromotion.ts'
 import { readNode } from './rawNode.ts'
 import { checkReachabilityForLeave } from './reachability.ts'
 import { rebalance } from './rebalance.ts'
@@ -21,7 +22,8 @@ import { rebalancePreview } from './rebalancePreview.ts'
 import { readRebalanceContext } from './rebalanceContext.ts'
 import { removeNode } from './removeNode.ts'
 import { removePreview } from './removePreview.ts'
-import { rolePreview } from './rolePreview.ts'
+import { type RoleAction, rolePreview } from './rolePreview.ts'
+import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { refuseFloatingDatabases } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
@@ -163,4 +165,17 @@ export const nodeActions = {
   'cluster.rebalance': rebalanceAction,
   'node.openPort': openPortAction,
   'cluster.testOverlay': testOverlayAction,
+}
+
+/**
+ * Checks that a new manager would be able to reach the existing ones.
+ * Errors: `swarm.oldAddress` for a promotion that is not forced.
+ */
+async function checkPromotion(
+  engine: Engine,
+  { role, force }: RoleAction,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (role === 'manager' && !force) assertNoStaleAddress(await findStaleAddresses(engine, tools, signal))
 }

@@ -1,8 +1,13 @@
 // Handlers for volumes, share profiles and share tests. Tests are recorded in the audit log.
+import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Share, ShareTest } from '../../../shared/model/share.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { list, parseList, parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { listNfsExports } from './nfsExports.ts'
@@ -11,13 +16,32 @@ import { readVolumes } from './readVolumes.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { ShareProfiles } from './shareProfiles.ts'
 import { testShare } from './shareTest/testShare.ts'
-import { findHelperImage } from './helperImage.ts'
 
 interface VolumeHandlerDeps {
   readonly clusters: Clusters
   readonly tools: (connection: ActionTools['connection']) => ActionTools
   readonly profiles: ShareProfiles
   readonly audit: Pick<AuditLog, 'add'>
+}
+
+const imageRecord = z.object({ RepoTags: list(z.string()) })
+const smallImagePattern = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
+const fallbackImage = 'busybox:stable'
+
+/**
+ * Picks an image with a shell for share tests and copies, preferably one that needs no pull.
+ * Prefers an image that a service uses, then one on the connected node, then BusyBox from Docker Hub.
+ */
+async function findHelperImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
+  const used = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))
+  const inUse = used.find((image) => smallImagePattern.test(image))
+  if (inUse !== undefined) return inUse
+  const images = parseList(
+    await requestJson(engine, { path: '/images/json', about: 'the images' }, signal),
+    'the images',
+  )
+  const tags = images.flatMap((raw) => parseRecord(imageRecord, raw, 'an image').RepoTags)
+  return tags.find((tag) => smallImagePattern.test(tag)) ?? fallbackImage
 }
 
 export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {

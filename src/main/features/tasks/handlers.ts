@@ -1,9 +1,11 @@
 // Task data comes from a manager, and container data from the task's node. Downloads and uploads are recorded
 // in the audit log.
+import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { normalizePath, firstSegmentOf } from '../../../shared/model/containerFile.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
+import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { startAuditEntry, type AuditSubject } from '../../core/state/sessionRegistry.ts'
 import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
@@ -13,7 +15,6 @@ import { download } from './files/download.ts'
 import { listFolder } from './files/listFolder.ts'
 import type { Uploads } from './files/uploads.ts'
 import { listProcesses } from './processes.ts'
-import { taskAddresses } from './taskAddresses.ts'
 import {
   explainMissingContainer,
   inspectTask,
@@ -35,6 +36,25 @@ interface TaskRef {
 }
 
 const MAX_AUDITED_NAMES = 5
+
+const networkAttachmentsSchema = z.object({
+  NetworksAttachments: list(
+    z.object({
+      Network: z.object({ Spec: z.object({ Name: text }).nullish() }).nullish(),
+      Addresses: list(z.string()),
+    }),
+  ),
+})
+
+/** Returns the task's IP address on each network. `raw` is the response of GET /tasks/{id}. */
+const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
+  parseRecord(networkAttachmentsSchema, raw, 'this task').NetworksAttachments.flatMap(
+    ({ Network, Addresses }) =>
+      Addresses.map((address) => ({
+        network: Network?.Spec?.Name ?? '',
+        address: address.split('/')[0] ?? '',
+      })),
+  )
 
 export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const { clusters, uploads, work } = deps

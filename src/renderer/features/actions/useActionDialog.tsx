@@ -1,5 +1,5 @@
 // Pages change the cluster only through this hook, which opens the matching dialog for an action.
-import { useCallback, useContext } from 'react'
+import { useCallback, useContext, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterContext } from '../../api/cluster.ts'
@@ -10,12 +10,13 @@ import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
 import { RemoveNodeDialog } from '../nodes/RemoveNodeDialog.tsx'
 import { RoleDialog } from '../nodes/RoleDialog.tsx'
 import { ExecDialog } from '../terminals/ExecDialog.tsx'
+import { ActionForm } from './ActionForm.tsx'
 import { ImageDialog } from './ImageDialog.tsx'
-import { PreviewDialog } from './PreviewDialog.tsx'
 import { RemoveWithVolumesDialog } from './RemoveWithVolumesDialog.tsx'
 import { RollbackDialog } from './RollbackDialog.tsx'
 import { ScaleDialog } from './ScaleDialog.tsx'
 import { provisionalTitle } from './actionLabels.ts'
+import { withoutPreconditions } from './withoutPreconditions.ts'
 
 /**
  * Returns a function that opens the dialog for one action, or for several of the same kind. For scaling and
@@ -91,4 +92,24 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
     )
   }
   return <PreviewDialog {...common} actions={actions} />
+}
+
+interface PreviewDialogProps {
+  readonly connectionId: string
+  readonly actions: readonly [ActionInput, ...ActionInput[]]
+  readonly onTitle: (title: string) => void
+  readonly onClose: () => void
+}
+
+/** Confirms an action that needs no further input, such as restart, remove or drain. */
+function PreviewDialog({ actions: initial, ...common }: PreviewDialogProps) {
+  const [actions, setActions] = useState(initial)
+  return (
+    <ActionForm
+      {...common}
+      actions={actions}
+      confirm={provisionalTitle(actions)}
+      onRecheck={() => setActions(withoutPreconditions(actions))}
+    />
+  )
 }

@@ -1,8 +1,9 @@
 // Shows the infrastructure that all apps share: Traefik, registries, build nodes and commit polling.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import type { ReactNode } from 'react'
+import { type ReactNode, useMemo, useState } from 'react'
 import { Link } from 'react-router'
+import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
 import { hasOutdatedArgs, isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
 import {
@@ -17,16 +18,17 @@ import { useCluster } from '../../api/cluster.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { formatClock, formatList, formatPlural, imageParts } from '../../ui/format.ts'
+import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
+import { ActionForm } from '../actions/ActionForm.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
-import { useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
+import { DataNodeField, type NodeChoice, useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
 import classes from './AppsPage.module.css'
 import { openProxyDialog } from './ProxyDialog.tsx'
-import { openRegistryDialog } from './RegistryDialog.tsx'
 
 export interface InfrastructurePanelProps {
   readonly apps: readonly App[]
@@ -139,6 +141,36 @@ function ProxyItem() {
       detail={hostnames.length === 0 ? 'not running' : `accepts requests on ${formatList(hostnames, 4)}`}
       action={settings === null ? undefined : renderDialogButton('Settings…')}
     />
+  )
+}
+
+/** @param choices sorted by free disk space, largest first */
+const openRegistryDialog = (connectionId: string, choices: readonly NodeChoice[]): void =>
+  openDialog(
+    'Set up a registry',
+    (control) => <RegistryDialog connectionId={connectionId} choices={choices} control={control} />,
+    560,
+  )
+
+interface RegistryDialogProps {
+  readonly connectionId: string
+  readonly choices: readonly NodeChoice[]
+  readonly control: DialogControl
+}
+
+function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps) {
+  const [node, setNode] = useState(choices[0]?.hostname ?? '')
+  const actions = useMemo<readonly [ActionInput]>(() => [{ kind: 'app.registry', node }], [node])
+  return (
+    <ActionForm
+      connectionId={connectionId}
+      actions={actions}
+      onClose={control.close}
+      confirm="Set up registry"
+      isReady={node !== ''}
+    >
+      <DataNodeField label="Node for the images" choices={choices} value={node} onChange={setNode} />
+    </ActionForm>
   )
 }
 

@@ -1,12 +1,16 @@
 // Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { linkStatus } from '../../../shared/model/connectionStatus.ts'
+import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { Countdown } from '../connections/Countdown.tsx'
+import { describeFailover } from '../connections/describeFailover.ts'
+import { formatLatency } from '../connections/latency.ts'
 import { describeFallbackTransport } from '../connections/transportLabels.ts'
 import { AlertsBell } from '../alerts/AlertsBell.tsx'
 import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from './ClusterBadges.tsx'
 import { ClusterSwitcher } from './ClusterSwitcher.tsx'
 import { HistoryButtons } from './HistoryButtons.tsx'
-import { ConnectionIndicator } from './ConnectionIndicator.tsx'
 import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 
@@ -39,5 +43,34 @@ export function ClusterHeader() {
       <SearchButton label="Search or run a command" />
       <AlertsBell />
     </header>
+  )
+}
+
+/** Shows the cluster connection's status, latency and next retry. */
+function ConnectionIndicator() {
+  const link = useClusterSelect((state) => state.link)
+  const wire = useTransportStatus()
+  // The status comes from the backend, so it is unknown while the backend is unreachable.
+  if (wire.state !== 'open') {
+    return (
+      <div className={classes.link} role="status">
+        <StatusLabel status="busy">Swarmdeck is not responding</StatusLabel>
+      </div>
+    )
+  }
+  const { status, word } = linkStatus(link)
+  const failover = link.state === 'connected' ? link.failover : undefined
+  return (
+    <div className={classes.link} role="status" title={failover?.error?.message}>
+      <StatusLabel status={status}>{failover === undefined ? word : describeFailover(failover)}</StatusLabel>
+      {link.state === 'connected' && link.latencyMs !== null && (
+        <span className={classes.quiet}>{formatLatency(link.latencyMs)}</span>
+      )}
+      {(link.state === 'reconnecting' || link.state === 'failed') && link.nextTryAt !== null && (
+        <span className={classes.quiet} aria-live="off">
+          retrying <Countdown until={link.nextTryAt} />
+        </span>
+      )}
+    </div>
   )
 }

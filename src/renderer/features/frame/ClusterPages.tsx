@@ -1,15 +1,16 @@
 // Renders a cluster page, with a banner if its data is stale, or explains why the page cannot be shown.
+import { Button } from '@mantine/core'
 import { useContext } from 'react'
-import { Outlet, useLocation } from 'react-router'
+import { Link, Outlet, useLocation } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { ClusterContext, useConnections, useLiveValue, useTransportStatus } from '../../api/cluster.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
+import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { TableScope } from '../../ui/table/TableScope.ts'
 import { StackAccessDenied } from '../people/StackAccessDenied.tsx'
 import { canOpenPage } from '../people/useStackScope.ts'
 import { ClusterProblem } from './ClusterProblem.tsx'
-import { ConnectionMissing } from './ConnectionMissing.tsx'
 import { ConnectionBanner } from './ConnectionBanner.tsx'
 import { ClusterPlaceholder } from './ClusterPlaceholder.tsx'
 import { clusterPageTitle, usePageTitle } from './usePageTitle.ts'
@@ -56,5 +57,24 @@ function Pages({ store }: { readonly store: ClusterStore }) {
         </TableScope>
       </div>
     </>
+  )
+}
+
+/** Shown if the URL refers to a cluster that is not saved. */
+function ConnectionMissing() {
+  return (
+    <div className={classes.centre}>
+      <EmptyState
+        isPage
+        title="Cluster not found"
+        action={
+          <Button component={Link} to={address.welcome}>
+            Show your clusters
+          </Button>
+        }
+      >
+        This link points to a connection that was removed or that belongs to another Swarmdeck installation.
+      </EmptyState>
+    </div>
   )
 }

@@ -2,8 +2,12 @@
 import { ModalsProvider } from '@mantine/modals'
 import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
+import type { AppErrorData } from '../../../shared/errors.ts'
 import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/cluster.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
+import { CommandLine } from '../../ui/CommandLine.tsx'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import typography from '../../ui/typography.module.css'
 import { HostBar } from '../alwaysOn/HostBar.tsx'
 import { HostUnreachable } from '../alwaysOn/HostUnreachable.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
@@ -19,7 +23,6 @@ import { OfflineBanner } from './OfflineBanner.tsx'
 import { PlainHeader } from './PlainHeader.tsx'
 import { ClusterRail } from './ClusterRail.tsx'
 import { Sidebar } from './Sidebar.tsx'
-import { TokenRefused } from './TokenRefused.tsx'
 import { useGlobalShortcuts } from './useGlobalShortcuts.tsx'
 import { BackendLostBanner } from './BackendLostBanner.tsx'
 import classes from './Frame.module.css'
@@ -163,4 +166,22 @@ function selectorOf(element: Element): string | null {
 function focusContent(event: { preventDefault(): void }): void {
   event.preventDefault()
   document.querySelector<HTMLElement>('#content > [tabindex]')?.focus()
+}
+
+/** Shown if the access token is missing or no longer valid. */
+function TokenRefused({ error }: { readonly error: AppErrorData }) {
+  return (
+    <main className={classes.fullPage}>
+      <div className={classes.notice}>
+        <h1 className={typography.visuallyHidden}>Swarmdeck</h1>
+        <ErrorNotice error={error} title="Access denied." />
+        <p style={{ margin: '16px 0 8px', color: 'var(--sd-text2)' }}>
+          If an admin sent you this link, it may have expired or been revoked. Without --token-file, Swarmdeck
+          creates a new token each time it starts and prints the full URL. If Swarmdeck is no longer running,
+          start it again:
+        </p>
+        <CommandLine commands="npm run serve" label="Command" />
+      </div>
+    </main>
+  )
 }

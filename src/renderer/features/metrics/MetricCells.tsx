@@ -5,7 +5,7 @@ import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/mod
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useMetrics, type LiveMetrics, type TrendPoint } from '../../api/metrics.ts'
+import { type LiveMetrics, type TrendPoint, useMetrics } from '../../api/metrics.ts'
 import { percentOf, TREND_WINDOW_MS } from '../../api/metricsStore.ts'
 import { metricsQuery } from '../../api/queries.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
@@ -13,6 +13,7 @@ import { formatBytes, formatSeconds } from '../../ui/format.ts'
 import { UsageBar, getUsageLevel } from '../../ui/UsageBar.tsx'
 import { Sparkline } from '../../ui/Sparkline.tsx'
 import typography from '../../ui/typography.module.css'
+import { useNowSelector } from '../../ui/useNow.ts'
 import {
   formatLoad,
   formatPercent,
@@ -25,7 +26,6 @@ import {
   explainMissingTaskMetrics,
   type Load,
 } from './formatMetrics.ts'
-import { useMetricAge } from './useMetricAge.ts'
 import { useWarningThresholds } from './useWarningThresholds.ts'
 import classes from './MetricCells.module.css'
 
@@ -36,6 +36,26 @@ interface MetricValueProps {
   readonly title?: string | undefined
   readonly children: ReactNode
 }
+
+/**
+ * The formatted age of a stale value. Null if it is at most three poll intervals old.
+ * @param at the time of the reading by the server's clock, or null for the latest reading
+ */
+function useMetricAge(metrics: LiveMetrics, at: string | null): string | null {
+  const measuredAt = at === null ? metrics.at : Date.parse(at)
+  // The server's clock may differ from the browser's, so measure from when the latest reading arrived.
+  const localTime =
+    measuredAt === null || metrics.at === null ? null : metrics.receivedAt - (metrics.at - measuredAt)
+  return useNowSelector((now) =>
+    localTime === null || now - localTime <= 3 * metrics.paceMs
+      ? null
+      : formatSeconds(roundAgeSeconds(now - localTime)),
+  )
+}
+
+/** Whole seconds, or whole minutes after the first minute, so that stale values do not rerender every second. */
+const roundAgeSeconds = (ms: number): number =>
+  ms < 60_000 ? Math.floor(ms / 1000) : Math.floor(ms / 60_000) * 60
 
 /** A value older than three poll intervals is grayed out and shows its age. */
 function MetricValue({ metrics, at, title, children }: MetricValueProps) {

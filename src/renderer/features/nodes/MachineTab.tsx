@@ -2,11 +2,12 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { pluginFacts } from './machineFacts.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
-import { NodePlugins } from './NodePlugins.tsx'
 import type { NodeLinks } from './useNodeLinks.ts'
 import classes from './MachineTab.module.css'
 
@@ -39,5 +40,23 @@ export function MachineTab({ connectionId, node, links: { links, error } }: Mach
       <NodeDiskPanel connectionId={connectionId} node={node} link={link} />
       <NodePlugins node={node} />
     </div>
+  )
+}
+
+/**
+ * Lists the node's volume, network and log plugins. The manager reports these, so no node connection is
+ * needed.
+ */
+function NodePlugins({ node }: { readonly node: SwarmNode }) {
+  const facts = pluginFacts(node.plugins)
+  return (
+    <section className={classes.section} aria-labelledby="node-plugins">
+      <h2 id="node-plugins">Plugins</h2>
+      <p>
+        Drivers available to services on this node. A task cannot start if its volume or network driver is
+        missing.
+      </p>
+      {facts.length === 0 ? <p>Docker reports no plugins.</p> : <FactList facts={facts} />}
+    </section>
   )
 }

@@ -5,20 +5,22 @@ import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import type { ThrottledMetrics } from '../../api/metrics.ts'
-import { Dash } from '../../ui/Dash.tsx'
+import { Dash, UnknownValue } from '../../ui/Dash.tsx'
 import { formatBytes, formatCount } from '../../ui/format.ts'
+import { Honeycomb } from '../../ui/Honeycomb.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
+import { PhaseBar } from '../../ui/PhaseBar.tsx'
 import { nodeStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { Column, RowReason } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import { countPhases } from '../../ui/taskPhases.ts'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { nodeMetricColumns } from '../metrics/metricColumns.tsx'
 import { RestartCount } from '../services/RestartCount.tsx'
 import { linkOrder, linkStatus } from './nodeLinkFormat.ts'
-import { NodeTasks } from './NodeTasks.tsx'
 import { formatAvailability, formatLabels, formatRole } from './nodeHelpers.ts'
 import classes from './NodesPage.module.css'
 
@@ -45,6 +47,37 @@ export const nodeStatusOrder = [
 ] as const
 
 export const statusOfRow = ({ node, running }: NodeRow) => nodeStatus(node, running)
+
+interface NodeTasksProps {
+  readonly node: Pick<SwarmNode, 'hostname' | 'state'>
+  readonly tasks: readonly Task[]
+}
+
+const MAX_TASK_CELLS = 11
+
+/** Shows a node's task count in a table row, with one cell per task or a bar if there are too many. */
+function NodeTasks({ node, tasks }: NodeTasksProps) {
+  const label = `Tasks of ${node.hostname}`
+  const counts = countPhases(tasks)
+  return (
+    <span className={classes.tasks}>
+      <span className={classes.cells}>
+        {tasks.length === 0 ? null : tasks.length > MAX_TASK_CELLS ? (
+          <PhaseBar counts={counts} label={label} />
+        ) : (
+          <Honeycomb tasks={tasks} radius={5.4} width={160} label={label} />
+        )}
+      </span>
+      <span className={classes.taskCount}>
+        {node.state === 'down' ? (
+          <UnknownValue reason={`${node.hostname} is down. Its containers may still run.`} />
+        ) : (
+          (counts.running ?? 0)
+        )}
+      </span>
+    </span>
+  )
+}
 
 /** @param sortMetrics the throttled values that the metric columns are sorted by */
 export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics): readonly Column<NodeRow>[] {

@@ -1,12 +1,34 @@
 // The one-line health summary at the top of the overview.
+import { useEffect, useState } from 'react'
 import { Link } from 'react-router'
+import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { formatExact } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'
 import { healthSentence, reasonAddress, type SentencePart } from './healthSentence.ts'
 import classes from './Overview.module.css'
-import { useThrottledHealth } from './useThrottledHealth.ts'
+
+const HOLD_MS = 5_000
+const weights = { healthy: 0, degraded: 1, critical: 2 } as const
+
+/**
+ * Throttles changes to the health headline, so that it stays readable while the cluster changes quickly.
+ * Worse health is shown immediately. Other changes wait until the last value has been shown for `HOLD_MS`.
+ */
+function useThrottledHealth(health: ClusterHealth | null): ClusterHealth | null {
+  const [displayed, setDisplayed] = useState({ health, since: 0 })
+  useEffect(() => {
+    if (displayed.health === health) return undefined
+    const wait = isWorse(health, displayed.health) ? 0 : displayed.since + HOLD_MS - Date.now()
+    const timer = setTimeout(() => setDisplayed({ health, since: Date.now() }), Math.max(0, wait))
+    return () => clearTimeout(timer)
+  }, [health, displayed])
+  return displayed.health
+}
+
+const isWorse = (next: ClusterHealth | null, shown: ClusterHealth | null): boolean =>
+  next !== null && (shown === null || weights[next.overall] > weights[shown.overall])
 
 export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, live, asOf } = state

@@ -1,24 +1,32 @@
-import { useState } from 'react'
-import { useParams } from 'react-router'
+import { Button } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
+import { useParams, useSearchParams } from 'react-router'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
 import { serviceOf, useCluster } from '../../api/cluster.ts'
+import { errorData } from '../../api/followStream.ts'
+import { serviceInspectQuery } from '../../api/queries.ts'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
+import { shortId } from '../../ui/format.ts'
 import { LoadError } from '../../ui/Page.tsx'
+import { RawObject } from '../../ui/RawObject.tsx'
 import { FindingNotice } from '../actions/FindingNotice.tsx'
 import { ActivityList } from '../activity/ActivityList.tsx'
 import { DatabaseOfService } from '../databases/DatabasesPanel.tsx'
+import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { ServiceFacts } from './ServiceFacts.tsx'
 import { ServiceHeader } from './ServiceHeader.tsx'
-import { ServiceLogs } from './ServiceLogs.tsx'
 import { ServiceDiagnosis } from './ServiceDiagnosis.tsx'
+import classes from './ServicePage.module.css'
 import { ServiceSettings } from './ServiceSettings.tsx'
-import { ServiceSpec } from './ServiceSpec.tsx'
 import { findReplacedTasks } from './taskOrder.ts'
 import { useServiceTasks } from './useServiceTasks.ts'
 import { TaskTable } from './TaskTable.tsx'
@@ -131,5 +139,54 @@ function Detail({ service, connectionId }: DetailProps) {
         ]}
       />
     </DetailPage>
+  )
+}
+
+interface ServiceLogsProps {
+  readonly service: Service
+  readonly tasks: readonly Task[] | null
+}
+
+/** Shows a service's logs, or one task's logs if the URL has a `task` parameter. */
+function ServiceLogs({ service, tasks }: ServiceLogsProps) {
+  const [params, setParams] = useSearchParams()
+  const taskId = params.get('task')
+  const target = useMemo(
+    () =>
+      taskId === null
+        ? ({ kind: 'service', id: service.id } as const)
+        : ({ kind: 'task', id: taskId } as const),
+    [taskId, service.id],
+  )
+  return (
+    <>
+      {taskId !== null && (
+        <div className={classes.scope}>
+          Only {tasks?.find((task) => task.id === taskId)?.name ?? shortId(taskId)}
+          <Button size="xs" variant="default" onClick={() => setParams({})}>
+            All tasks
+          </Button>
+        </div>
+      )}
+      <LogsPane key={taskId ?? 'all'} target={target} />
+    </>
+  )
+}
+
+interface ServiceSpecProps {
+  readonly connectionId: string
+  readonly service: Service
+}
+
+/** The raw output of `docker service inspect`. */
+function ServiceSpec({ connectionId, service }: ServiceSpecProps) {
+  const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
+  return (
+    <RawObject
+      label={`Spec of ${service.name}`}
+      value={query.data}
+      error={query.error === null ? null : errorData(query.error)}
+      onRetry={() => void query.refetch()}
+    />
   )
 }

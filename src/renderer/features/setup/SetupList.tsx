@@ -1,9 +1,10 @@
 // Lists unfinished setups, and finished ones that still store an unlock key.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { queryOptions, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'react-router'
+import type { Client } from '../../../shared/contract/index.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SetupSummary } from '../../../shared/model/setup.ts'
 import { address } from '../../api/addresses.ts'
@@ -18,7 +19,6 @@ import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { LabeledStatus } from '../../ui/status.ts'
 import { saveHostInput } from './hostInputStorage.ts'
-import { setupKeys, setupsQuery } from './setupQueries.ts'
 import { useAsyncRequest } from './useAsyncRequest.ts'
 import table from './SetupTable.module.css'
 
@@ -29,6 +29,21 @@ const states: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
   undone: { status: 'idle', word: 'Undone' },
   done: { status: 'done', word: 'Done, unlock key stored' },
 }
+
+const setupKeys = {
+  list: ['setups'] as const,
+}
+
+const RUNNING_POLL_INTERVAL_MS = 3_000
+
+const setupsQuery = (client: Client) =>
+  queryOptions({
+    queryKey: setupKeys.list,
+    queryFn: ({ signal }) => client.setup.list(undefined, { signal }),
+    staleTime: 0,
+    refetchInterval: ({ state }) =>
+      state.data?.some((each) => each.state === 'running') === true ? RUNNING_POLL_INTERVAL_MS : false,
+  })
 
 export function SetupList() {
   const client = useClient()

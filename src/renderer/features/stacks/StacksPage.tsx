@@ -4,14 +4,20 @@ import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster, useConnectionId } from '../../api/cluster.ts'
 import { useThrottledMetrics } from '../../api/metrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
+import { Panel } from '../../ui/Panel.tsx'
+import type { PaneProps } from '../../ui/table/DataTable.tsx'
+import { PaneFrame, PaneList } from '../../ui/table/PaneFrame.tsx'
+import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { InactiveStacks } from './InactiveStacks.tsx'
-import { StackPane } from './StackPane.tsx'
+import { StackFacts, StackServices } from './StackPage.tsx'
 import { stackColumns } from './stackColumns.tsx'
-import { stackRows, type StackRow } from './stackRows.ts'
+import { type StackRow, stackRows } from './stackRows.ts'
+import classes from './StacksPage.module.css'
+import { stackStatus } from './stackStatus.ts'
 
 const nameOf = (stack: StackRow): string => stack.name
 
@@ -50,5 +56,33 @@ export function StacksPage() {
     >
       <InactiveStacks connectionId={connection.id} runningStacks={names} />
     </ListPage>
+  )
+}
+
+/** Shows the selected stack's services and metrics next to the stack list in wide windows. */
+function StackPane({ row: stack, isBeside, onClose }: PaneProps<StackRow>) {
+  const connectionId = useConnectionId()
+  const { name, services } = stack
+  return (
+    <PaneFrame
+      label={`Details of ${name}`}
+      status={stackStatus(stack)}
+      name={name}
+      to={address.stack(connectionId, name)}
+      isBeside={isBeside}
+      onClose={onClose}
+    >
+      <StackFacts stack={stack} connectionId={connectionId} />
+      <div className={classes.panels}>
+        <PaneList rows={services.length}>
+          <Panel title="Services" count={services.length} flush grow>
+            <StackServices stack={stack} connectionId={connectionId} />
+          </Panel>
+        </PaneList>
+        <Panel title="Metrics" flush grow>
+          <MetricsPane subject={{ kind: 'stack', id: name }} name={name} />
+        </Panel>
+      </div>
+    </PaneFrame>
   )
 }

@@ -28,7 +28,6 @@ import {
   describeRoute,
 } from './clusterStatusGroups.ts'
 import { ClusterProblemLine } from './ClusterProblemLine.tsx'
-import { getStableDetailRows } from './stableDetailRows.ts'
 import classes from './ClusterList.module.css'
 
 const idOf = ({ connection }: SavedConnection): string => connection.id
@@ -221,4 +220,21 @@ function ConnectAllButton({ list, onConnect }: ConnectAllButtonProps) {
       Connect all
     </Button>
   )
+}
+
+/**
+ * Selects the cluster rows that show a problem line. The selection is frozen while the list is hovered or
+ * focused, so that rows do not shift.
+ * @param shown rows that currently have a second line, or null if the list is not frozen
+ * @param wanted rows that have a problem to show
+ * @param touched rows that the user acted on, which get their line immediately
+ */
+function getStableDetailRows(
+  shown: ReadonlySet<string> | null,
+  wanted: ReadonlySet<string>,
+  touched: ReadonlySet<string>,
+): ReadonlySet<string> {
+  if (shown === null) return wanted
+  const next = new Set([...shown, ...[...wanted].filter((id) => touched.has(id))])
+  return next.size === shown.size ? shown : next
 }

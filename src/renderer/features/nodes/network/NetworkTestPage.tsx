@@ -3,12 +3,14 @@ import { Button, Select } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
 import {
-  networkIntervals,
+  type NetworkRun,
   type NetworkState,
   type NetworkTest,
+  type OverlayTest as Latest,
+  networkIntervals,
 } from '../../../../shared/model/networkTest.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../../api/cluster.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
 import { useLatestStreamItem } from '../../../api/useLatestStreamItem.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
@@ -19,13 +21,12 @@ import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
+import { ActionButton } from '../../actions/ActionButton.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
-import { NetworkTestHistory } from './NetworkTestHistory.tsx'
-import { cellsOf, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
+import { cellsOf, describeRun, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
-import { OverlayTest } from './OverlayTest.tsx'
 import { NodePairDetails } from './NodePairDetails.tsx'
 import { ConnectivityGrid, Square } from './ConnectivityGrid.tsx'
 import classes from './NetworkTest.module.css'
@@ -119,6 +120,37 @@ interface ResultProps {
   readonly test: NetworkTest
 }
 
+const MAX_HISTORY_ROWS = 10
+
+/** Network test history, newest first. Consecutive tests with the same result share a row. */
+function NetworkTestHistory({ runs }: { readonly runs: readonly NetworkRun[] }) {
+  const total = runs.reduce((sum, { tests }) => sum + tests, 0)
+  const failed = runs.reduce((sum, { tests, broken }) => sum + (broken.length > 0 ? tests : 0), 0)
+  return (
+    <Panel
+      title="Earlier tests"
+      count={`${formatCount(total)} in 30 d, ${failed === 0 ? 'none' : formatCount(failed)} with problems`}
+      flush
+    >
+      <ul className={classes.list}>
+        {runs.slice(0, MAX_HISTORY_ROWS).map((run) => (
+          <li key={run.since}>
+            <StatusGlyph
+              status={run.broken.length > 0 ? 'bad' : run.directions === 0 ? 'idle' : 'done'}
+              size={14}
+            />
+            <span>{describeRun(run)}</span>
+            <span className={typography.note}>
+              {run.tests > 1 && `${formatPlural(run.tests, 'test')}, `}
+              <RelativeTime at={run.until} suffix="ago" />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  )
+}
+
 function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
   const ids = useMemo(() => shownNodes(test), [test])
@@ -205,5 +237,30 @@ function UntestedNodes({ test }: { readonly test: NetworkTest }) {
       ))}
       {skipped.length > 5 && <li>{formatCount(skipped.length - 5)} more were not tested.</li>}
     </ul>
+  )
+}
+
+/** The latest overlay test result and the button that starts a new test. */
+function OverlayTest({ latest }: { readonly latest: Latest | null }) {
+  const isDemo = useClusterSelect((state) => state.connection.demo)
+  return (
+    <span className={classes.overlay}>
+      {latest !== null && (
+        <span className={typography.note}>
+          <StatusGlyph status={latest.broken.length === 0 ? 'ok' : 'bad'} size={13} />{' '}
+          {latest.broken.length === 0
+            ? 'Overlay works'
+            : `Overlay fails in ${latest.broken.length} of ${latest.ways} directions`}
+          , <RelativeTime at={latest.at} suffix="ago" />
+        </span>
+      )}
+      <ActionButton
+        size="xs"
+        action={{ kind: 'cluster.testOverlay' }}
+        disabledReason={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
+      >
+        Test overlay…
+      </ActionButton>
+    </span>
   )
 }

@@ -1,11 +1,15 @@
-import { NumberInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
+import { Button, NumberInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { fieldsInSection } from '../../../../shared/services/settings.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useConnectionId } from '../../../api/cluster.ts'
+import { keys } from '../../../api/queries.ts'
+import { useStacksBlock } from '../../people/useStackScope.ts'
 import { FieldRow } from './FieldRow.tsx'
 import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { NewerVersionButton } from './NewerVersionButton.tsx'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
 
@@ -131,5 +135,38 @@ export function CommandSection({ form }: SectionProps) {
       {!isNew && <SettingRows form={form} section="command" />}
       <SettingRows form={form} section="container" />
     </FormSection>
+  )
+}
+
+interface NewerVersionButtonProps {
+  /** Includes the tag, such as `nginx:1.27`. */
+  readonly image: string
+  readonly onUse: (image: string) => void
+}
+
+/**
+ * A button next to the image field that fills in the newest version from the registry.
+ * Renders nothing if there is no newer version or the registry is not responding.
+ */
+function NewerVersionButton({ image, onUse }: NewerVersionButtonProps) {
+  const client = useClient()
+  const connectionId = useConnectionId()
+  const { data: tag = null } = useQuery({
+    queryKey: [...keys.connection(connectionId), 'newerVersion', image],
+    enabled: useStacksBlock() === null,
+    staleTime: Infinity,
+    queryFn: async ({ signal }) => {
+      let newest: string | null = null
+      for await (const [found] of client.images.newer({ connectionId, images: [image] }, { signal })) {
+        newest = found?.tag ?? null
+      }
+      return newest
+    },
+  })
+  if (tag === null) return null
+  return (
+    <Button variant="subtle" size="sm" onClick={() => onUse(image.replace(/:[^:/]*$/, `:${tag}`))}>
+      Use {tag}
+    </Button>
   )
 }

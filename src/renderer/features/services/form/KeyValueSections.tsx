@@ -14,7 +14,6 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
-import { parseEnvFile } from './parseEnvFile.ts'
 import { PreviousValue } from './FieldRow.tsx'
 import { matchesQuery, getFieldChanges, useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
@@ -285,4 +284,20 @@ export function PairRows({
       </div>
     </div>
   )
+}
+
+/** Supports `export`, comments and quotes, but not interpolation. For duplicate names, the last value wins. */
+function parseEnvFile(text: string): ReadonlyArray<readonly [name: string, value: string]> {
+  const found = text.split(/\r?\n/).flatMap((line) => {
+    const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []
+    return name === undefined || rest === undefined ? [] : [[name, valueOf(rest)] as const]
+  })
+  return [...new Map(found)]
+}
+
+function valueOf(text: string): string {
+  const [, single, double] = /^(?:'([^']*)'|"((?:[^"\\]|\\.)*)")\s*(?:#.*)?$/.exec(text) ?? []
+  if (single !== undefined) return single
+  if (double !== undefined) return double.replaceAll('\\n', '\n').replaceAll(/\\(.)/g, '$1')
+  return text.replace(/\s+#.*$/, '')
 }

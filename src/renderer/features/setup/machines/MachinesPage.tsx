@@ -1,25 +1,25 @@
 // The wizard's first page, where the user enters or selects servers and sets their shared login.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
-import { useState, type FormEvent, type KeyboardEvent } from 'react'
+import { type FormEvent, type KeyboardEvent, useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../../api/addresses.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { findDuplicates, machineHost, formatLogin } from '../machineNames.ts'
-import { parseHosts, type HostError } from '../parseHosts.ts'
+import { type HostError, type ParsedHost, parseHosts } from '../parseHosts.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
-import { addHosts, withoutMachine } from './addMachines.ts'
+import { addHosts, withConfiguredUsers, withoutMachine } from './addMachines.ts'
 import { DiscoveredMachines } from './DiscoveredMachines.tsx'
 import { LoginDialog } from './LoginDialog.tsx'
 import { SharedLoginPanel } from './SharedLoginPanel.tsx'
-import { useAddHosts } from './useAddHosts.ts'
 import classes from '../Setup.module.css'
 
 export function MachinesPage() {
@@ -177,5 +177,22 @@ function MachineList() {
       })}
       {open !== undefined && <LoginDialog machine={open} onClose={() => setOpenId(null)} />}
     </ul>
+  )
+}
+
+/**
+ * Adds the entered servers to the setup. Missing usernames are looked up in ~/.ssh/config.
+ * The returned function rejects and adds nothing if ~/.ssh/config cannot be read.
+ */
+function useAddHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
+  const { change } = useSetup()
+  const client = useClient()
+  return useCallback(
+    async (hosts) => {
+      const names = hosts.flatMap((each) => [each, ...each.jump]).map(({ host }) => host)
+      const users = await client.connections.configuredUsers({ hosts: [...new Set(names)] })
+      change((setup) => addHosts(setup.choices, withConfiguredUsers(hosts, users)).choices)
+    },
+    [client, change],
   )
 }

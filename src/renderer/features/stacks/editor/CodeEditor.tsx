@@ -7,7 +7,15 @@ import {
 } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
 import { yaml } from '@codemirror/lang-yaml'
-import { bracketMatching, foldGutter, foldKeymap, indentOnInput } from '@codemirror/language'
+import {
+  LanguageSupport,
+  StreamLanguage,
+  type StreamParser,
+  bracketMatching,
+  foldGutter,
+  foldKeymap,
+  indentOnInput,
+} from '@codemirror/language'
 import { lintGutter, setDiagnostics, type Diagnostic } from '@codemirror/lint'
 import { highlightSelectionMatches, search, searchKeymap } from '@codemirror/search'
 import { Annotation, EditorSelection, EditorState, type Extension, type Text } from '@codemirror/state'
@@ -25,7 +33,6 @@ import { useEffect, useLayoutEffect, useRef } from 'react'
 import type { ComposeProblem } from '../../../../shared/model/stack.ts'
 import { composeCompletion, composeHover, type KnownNames } from './composeLanguageSupport.ts'
 import { codeTheme } from './codeTheme.ts'
-import { dockerfileLanguage, isDockerfile } from './dockerfileLanguage.ts'
 import { isYaml } from './sourceEdits.ts'
 import { getChildIndent } from './yamlPath.ts'
 
@@ -162,6 +169,37 @@ interface ReportedTextRef {
 /** `onChange` is debounced for large files, because the parent reprocesses the whole text on every change. */
 const DEBOUNCE_ABOVE_CHARS = 50_000
 const CHANGE_DEBOUNCE_MS = 400
+
+interface DockerfileState {
+  /** The previous line ended with a backslash. */
+  isContinued: boolean
+}
+
+const dockerfileParser: StreamParser<DockerfileState> = {
+  name: 'dockerfile',
+  startState: () => ({ isContinued: false }),
+  token(stream, state) {
+    if (stream.sol()) {
+      const isFirst = !state.isContinued
+      stream.eatSpace()
+      if (stream.match(/^#.*/)) return 'comment'
+      state.isContinued = /\\\s*$/.test(stream.string)
+      if (isFirst && stream.match(/^[a-z]+(?=\s|$)/i)) return 'propertyName'
+    }
+    if (stream.eatSpace()) return null
+    if (stream.match(/^AS(?=\s)/)) return 'propertyName'
+    if (stream.match(/^--[a-z-]+(?==|\s)/)) return 'typeName'
+    if (stream.match(/^\$(?:\{[^}]*\}|\w+)/)) return 'keyword'
+    if (stream.match(/^"(?:[^"\\]|\\.)*"/)) return 'string'
+    stream.match(/^[^\s"$]+|^./)
+    return null
+  },
+  languageData: { commentTokens: { line: '#' } },
+}
+
+const dockerfileLanguage = new LanguageSupport(StreamLanguage.define(dockerfileParser))
+const isDockerfile = (path: string): boolean =>
+  /(?:^|\/)(?:Dockerfile(?:\.[^/]*)?|[^/]*\.Dockerfile)$/i.test(path)
 
 function createExtensions(
   path: string,

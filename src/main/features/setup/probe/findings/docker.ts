@@ -2,16 +2,15 @@
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { detectIsolatedEngine } from '../machine/engineStatus.ts'
 import {
-  rootRemedy,
+  type Inspection,
   blocking,
   manualRemedy,
   passed,
+  rootRemedy,
   toRemedyTarget,
   warning,
-  type Inspection,
 } from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
-import { liveRestoreFinding } from './liveRestore.ts'
 import { dockerService } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
 
@@ -22,6 +21,37 @@ export const formatDockerVersion = ({
 
 /** Swarmdeck needs API 1.41, which this version introduced. */
 const minDockerVersion = '20.10'
+
+const daemonConfigPath = '/etc/docker/daemon.json'
+
+/** live-restore keeps containers running while the daemon is down. It is incompatible with swarm mode. */
+function liveRestoreFinding(inspection: Inspection): Finding {
+  const { facts, snap, liveRestoreInFile } = inspection.reading
+  if (facts.docker.liveRestore !== true) return passed('liveRestore', 'live-restore is off')
+  const remedy = { id: 'liveRestore.off', label: 'Turn live-restore off' }
+  // Set it to `false` instead of removing it, because a reload ignores missing keys.
+  const change = `python3 -c 'import re; t = open("${daemonConfigPath}").read(); open("${daemonConfigPath}", "w").write(re.sub(r"(\\"live-restore\\"\\s*:\\s*)true", r"\\1false", t))'`
+  return blocking('liveRestore', 'live-restore is on', 'This setting is incompatible with swarm mode.', [
+    liveRestoreInFile && facts.tools.includes('python3')
+      ? rootRemedy(toRemedyTarget(inspection), {
+          ...remedy,
+          commands: [
+            `cp -p ${daemonConfigPath} ${daemonConfigPath}.before-swarm`,
+            change,
+            ...dockerService(facts, snap).reload,
+          ],
+          note: `Changes only this setting and saves a backup as ${daemonConfigPath}.before-swarm. Containers keep running.`,
+        })
+      : manualRemedy(toRemedyTarget(inspection), {
+          ...remedy,
+          commands: [
+            'systemctl cat docker',
+            `cat ${daemonConfigPath} /etc/sysconfig/docker /etc/default/docker`,
+          ],
+          note: 'Remove the setting (--live-restore or "live-restore": true), then restart Docker.',
+        }),
+  ])
+}
 
 export function dockerFindings(inspection: Inspection): Finding[] {
   const installation = dockerFinding(inspection)
