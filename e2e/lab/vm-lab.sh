@@ -146,6 +146,11 @@ up() {
   [ -z "${VM_OWNER:-}" ] || { identity "$VM_OWNER" >"$VM/owner"; VM=$VM setsid "$HERE/vm-lab.sh" guard </dev/null >/dev/null 2>&1 & disown; }
   for _ in $(seq 450); do
     running || fail "the VM exited: $(tail -n 5 "$VM/console.log")"
+    # After a panic, the kernel keeps running and uses a whole CPU.
+    if grep -q 'Kernel panic' "$VM/console.log"; then
+      down
+      fail "the VM's kernel crashed; see $VM/console.log. Debian 12's User Mode Linux cannot run on processors with AMX (grep amx_tile /proc/cpuinfo)."
+    fi
     case $(inside 'ls /run/lab-*' 2>/dev/null || true) in
       *lab-ready*) tail -n 1 "$VM/console.log"; return 0 ;;
       *lab-failed*) down; fail "the lab did not start in the VM: $(tail -n 15 "$VM/console.log")" ;;
