@@ -1,4 +1,4 @@
-// Times the backup of a 1 GB volume over SSH against tar and zstd, on an unlimited link and at 100 Mbit/s.
+// Times the backup of a 1 GB volume over SSH against tar and zstd, with unlimited bandwidth and at 100 Mbit/s.
 // BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
 import '../src/main/core/platform/smallHeap.ts'
 import { execFile, execFileSync } from 'node:child_process'

@@ -22,7 +22,7 @@ const SPEED_FACTOR = 120
 const SIMULATED_HOUR_MS = 3_600_000 / SPEED_FACTOR
 const NODE_COUNT = 10
 const SERVICE_COUNT = 100
-/** Long enough for the histories with limited retention to fill up. */
+/** Long enough for every size-limited history to fill up, so that filling it does not look like a leak. */
 const WARM_UP_HOURS = 4
 /** Swarm keeps five tasks per slot. Updating only a few services fills that history during the warm-up. */
 const UPDATED_SERVICE_COUNT = 8
@@ -54,7 +54,7 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
     const { id } = await client.connections.openDemo({ nodes: NODE_COUNT, services: SERVICE_COUNT })
     await simulateViewer(client, id, signal)
     const changes = generateChanges(new Dockerode({ socketPath: socket }), signal)
-    // Awaited below. An unhandled rejection would exit without stopping the demo engine.
+    // The promise is awaited below. Until then, a rejection would exit the process and leave the demo engine running.
     changes.catch(() => {})
     const samples: ResourceUsage[] = []
     await pause(WARM_UP_HOURS * SIMULATED_HOUR_MS)

@@ -76,7 +76,7 @@ export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void>
 
 interface Measurement {
   readonly methods: ReadonlyArray<{ readonly name: string; readonly stats: Stats }>
-  /** Swarmdeck with no pause between requests. */
+  /** Swarmdeck's request times with no pause between requests. */
   readonly backToBack: Stats
   /** A raw TCP round trip through the delay proxy. Null without the proxy. */
   readonly roundTrip: Stats | null

@@ -24,7 +24,7 @@ const MEASURE_MS = 125_000
 const run = promisify(execFile)
 
 interface Measurement {
-  /** Milliseconds since the request to connect. */
+  /** Milliseconds from the connect request to the first sync. */
   readonly firstSync: number
   readonly firstList: number
   readonly repeatedList: number

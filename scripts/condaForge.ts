@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { isOnPath } from './debianPackages.ts'
 import { run } from './processes.ts'
 
-// Root's cache is outside its home folder, because an ordinary user runs Electron from it.
+// When running as root, the cache is in /var/cache, so that the non-root user who runs Electron can read it.
 const cacheDir =
   process.getuid?.() === 0 ? '/var/cache/swarmdeck-tests' : join(homedir(), '.cache', 'swarmdeck-tests')
 

@@ -39,7 +39,7 @@ const viteServer = await createServer({
   server: {
     host: loopback,
     port: Number(values.port),
-    // The renderer's source also has an `api` folder. Its paths contain a dot, so they are not proxied.
+    // Paths with a dot are not proxied, so that Vite still serves the source files in the renderer's `api` folder.
     proxy: {
       '/wire': { target: host, ws: true },
       '^/(api|metrics)(/[^.]*)?$': { target: host },

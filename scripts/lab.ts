@@ -29,7 +29,7 @@ try {
   shutDown(1)
 }
 if (lab !== undefined) process.stdout.write(formatInstructions(lab))
-// Nothing else keeps this process alive until a signal ends it.
+// This timer keeps the process alive until it receives a signal.
 setInterval(() => undefined, 1 << 30)
 
 function formatInstructions({ folder, net }: RunningLab): string {

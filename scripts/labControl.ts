@@ -10,7 +10,7 @@ const IN_USE_EXIT_CODE = 3
 
 export interface RunningLab {
   readonly folder: string
-  /** The first three bytes of its addresses, as in 10.78.0. */
+  /** The first three octets of the hosts' IP addresses, such as 10.78.0. */
   readonly net: string
   /** The environment variables that tests need to find the lab. */
   readonly env: Readonly<Record<string, string>>
@@ -24,7 +24,7 @@ export interface LabOptions {
   readonly suite?: string
   /** The prefix for network names, up to five letters. */
   readonly name: string
-  /** The first value to try for the third octet. Concurrent runs use the following values. */
+  /** The first value to try for the third octet. Concurrent runs use the next free value. */
   readonly range: number
 }
 

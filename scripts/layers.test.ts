@@ -8,7 +8,7 @@ import { root } from './nodeVersion.mjs'
 /** File contents by path, relative to `src`. */
 type Sources = Readonly<Record<string, string>>
 
-/** From bottom to top. A file belongs to the first match. */
+/** Ordered from the lowest layer to the highest. A file belongs to the first layer that matches its path. */
 const LAYERS = ['main/core/', 'main/features/', 'main/server/', 'main/']
 /** Matches static, type, side-effect and dynamic imports, and re-exports. */
 const RELATIVE_IMPORT = /\b(?:from|import|import\s*\()\s*['"`](\.[^'"`]+)/g

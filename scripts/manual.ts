@@ -14,7 +14,7 @@ interface Page {
   readonly html: string
 }
 
-/** Vite writes these, and electron-vite builds the main bundle before the renderer. */
+/** Vite generates these files. Both exist in time, because the main bundle is built before the renderer. */
 const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -46,7 +46,7 @@ export const manualPlugin = (root: string): Plugin => ({
 
 export function renderManual(root: string): Manual {
   const docs = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
-  // The navigation follows the README's table of pages.
+  // The navigation lists the pages in the same order as the README.
   const readme = readFileSync(join(root, 'README.md'), 'utf8')
   const position = (name: string): number => readme.lastIndexOf(`(docs/${name})`)
   const sources = [
@@ -90,7 +90,7 @@ function renderPage(
         const text = this.parser.parseInline(tokens)
         if (!isRelative(href)) return `<a href="${escapeHtml(href)}">${text}</a>`
         const [path = '', anchor] = href.split('#')
-        // Other files of the repository are not shipped.
+        // Links to files outside the manual become plain text, because those files are not shipped.
         if (!sources.includes(resolve(path))) return text
         const target = pageFile(resolve(path)) + (anchor === undefined ? '' : `#${anchor}`)
         return `<a href="${escapeHtml(target)}">${text}</a>`

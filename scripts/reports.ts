@@ -193,7 +193,7 @@ export function formatSlowestFiles(files: readonly FileTime[], limit = 10): stri
   return lines.length === 0 ? '' : ['slowest test files:', ...lines].join('\n')
 }
 
-/** One failure often causes those after it, so they are listed by time, each with the first lines of its message. */
+/** Lists failures in chronological order, because an early failure often causes later ones. */
 export function formatFailures(failures: readonly Failure[], limit = 8): string {
   if (failures.length === 0) return ''
   const sorted = failures.toSorted((a, b) => a.at - b.at)

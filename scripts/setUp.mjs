@@ -30,7 +30,7 @@ const packagesOf = (file) => (existsSync(file) ? JSON.parse(readFileSync(file, '
 
 async function install(reason) {
   process.stderr.write(`${reason}: running npm ci (a minute or two) …\n`)
-  // Warnings matter only when changing dependencies. npm writes to stderr, because stdout may be piped.
+  // Hide warnings, which matter only when changing dependencies. Send output to stderr, because stdout may be piped.
   const args = ['ci', '--include=dev', '--loglevel=error']
   const npm = process.env.npm_execpath
   const [command, before] = npm === undefined ? ['npm', []] : [process.execPath, [npm]]
@@ -43,7 +43,7 @@ async function install(reason) {
     const child = spawn(command, [...before, ...args], options)
       .on('error', () => resolve(127))
       .on('exit', resolve)
-    // The next command restarts an interrupted install.
+    // Interrupting the install is safe, because the next npm script runs it again.
     for (const signal of ['SIGTERM', 'SIGHUP']) {
       process.once(signal, () => {
         child.kill(signal)

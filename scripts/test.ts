@@ -53,7 +53,7 @@ async function testBuild(): Promise<void> {
 
 /** Demo specs start immediately. Lab specs run in parallel with them, once the other lab tests have finished. */
 async function runSpecs(hosts: SpecHosts): Promise<void> {
-  // Windows on one display would take the focus and the clipboard from each other.
+  // Without virtual displays, run one spec at a time, because parallel windows would share focus and the clipboard.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
     part('e2e', () => playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers })),

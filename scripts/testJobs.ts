@@ -79,7 +79,7 @@ async function runScript(script: string): Promise<Outcome> {
 
 let displayFree: Promise<unknown> = Promise.resolve()
 
-/** Windows on the user's display would take the focus and the clipboard from each other, so they run in turn. */
+/** Runs jobs one at a time on a real display, because parallel windows would share focus and the clipboard. */
 function withDisplay(work: () => Promise<Outcome>): Promise<Outcome> {
   if (needsVirtualDisplay()) return work()
   const outcome = displayFree.then(work, work)

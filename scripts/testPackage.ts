@@ -182,7 +182,7 @@ async function connectClient(page: Page): Promise<Client> {
 async function quitApp(child: ChildProcessWithoutNullStreams, browser: Browser): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
   const exited = once(child, 'exit')
-  // Electron quits without a response.
+  // Ignore the error, because Electron quits before it responds to this command.
   devTools.send('Browser.close').catch(() => {})
   await exited
   assert.equal(child.exitCode ?? child.signalCode, 0)

@@ -69,7 +69,10 @@ function checkDocuments(executable: string): void {
     assert.ok(existsSync(join(isMac ? resources : folder, file)), `${file} is missing.`)
 }
 
-/** Checks both layers of the Linux sandbox. The main process is the baseline, because a container has these layers too. */
+/**
+ * Checks both layers of the Linux sandbox. Compares against the main process, because inside a container every
+ * process already has namespaces and seccomp filters.
+ */
 async function checkSandbox({ browser }: RunningApp): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
   const { processInfo } = await devTools.send('SystemInfo.getProcessInfo')
@@ -106,7 +109,7 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
 }
 
 async function checkStackWorker({ client }: RunningApp): Promise<void> {
-  // About 70,000 characters. Files of up to 20,000 are loaded without the worker.
+  // The file has about 70,000 characters, because only files over 20,000 characters are loaded in the worker.
   const names = Array.from({ length: 2000 }, (_, index) => `web${index}`)
   const text = `services:\n${names.map((name) => `  ${name}:\n    image: nginx:1.27\n`).join('')}`
   const { services } = await client.stacks.check({

@@ -22,7 +22,7 @@ export interface Outcome {
 export const failure = (output: string): Outcome => ({ counts: { ...zeroCounts, failed: 1 }, output })
 export const skipped: Outcome = { counts: { ...zeroCounts, skipped: 1 }, output: '' }
 
-/** Fails if the files or the tag select nothing. `--grep` only has to match somewhere in the whole run. */
+/** Fails if no tests were selected, unless `--grep` is set: its pattern may match tests in another part of the run. */
 export function requireTests(outcome: Outcome, { grep }: RunnerOptions): Outcome {
   const isEmpty = Object.values(outcome.counts).every((count) => count === 0)
   return isEmpty && grep === undefined

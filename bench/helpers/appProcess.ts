@@ -13,7 +13,10 @@ const usageSchema = z.object({ cpu: z.number(), memoryBytes: z.number(), heapByt
 const bundleDir = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'swarmdeck-bench')
 let building: Promise<unknown> | undefined
 
-/** Bundles the app like a release. To run TypeScript sources, Node would keep a compiler in every thread. */
+/**
+ * Starts a release-style bundle, because running the TypeScript sources would load a compiler in every thread
+ * and skew the measurements.
+ */
 export async function startMeasuredApp(
   args: readonly string[],
   execArgv: readonly string[] = [],

@@ -112,11 +112,11 @@ const steps: readonly Step[] = [
 ]
 
 export interface StepTimes extends Stats {
-  /** The first run, which includes compiling the page's code and filling caches. */
+  /** The duration of the first run, which includes compiling the page's code and filling caches. */
   readonly first?: number
 }
 
-/** Fast scrolling, and the highest speed at which rows can still be read. */
+/** The slow speed is the highest at which a user can still read the rows. */
 const FAST_SCROLL_PX_PER_SECOND = 4_000
 const SLOW_SCROLL_PX_PER_SECOND = 1_000
 

@@ -16,9 +16,9 @@ export interface Backup {
   readonly name: string
   readonly node: string
   readonly createdAt: string
-  /** `manual` or the name of a rule; null if it appeared in a step that asked for no backup. */
+  /** `manual` or the name of a rule. Null if the backup appeared during a step that did not request one. */
   readonly owner: string | null
-  /** The writes found after restoring it; null if it did not restore. */
+  /** The writes found in a test restore of the backup. Null if the restore failed. */
   readonly writes: ReadonlySet<string> | null
 }
 

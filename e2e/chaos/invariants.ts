@@ -29,7 +29,7 @@ export interface History {
   readonly during: readonly Write[]
   /** The writes that the running service sees now. */
   readonly after: ReadonlySet<string>
-  /** Only if Swarm moved the service (`movedBySwarm`): the writes in all of its volumes on all nodes. */
+  /** The writes in all of the workload's volumes on all nodes. Null unless Swarm moved the service. */
   readonly anywhere: ReadonlySet<string> | null
 }
 

@@ -17,7 +17,7 @@ export interface Context {
 
 export interface Action {
   readonly description: string
-  /** No failure is injected, because the action itself works on the nodes. */
+  /** True to inject no failure during this action, for example because it runs commands on the nodes. */
   readonly withoutFailure?: boolean
   /** An action that has to run first, as a separate step. */
   prerequisite?(context: Context): Action | null
@@ -28,7 +28,7 @@ export interface Action {
 export interface ActionResult {
   readonly outcome: Outcome
   readonly backup?: BackupRequest
-  /** A restore was asked to replace the workload's data with this backup. */
+  /** The backup that the action tried to restore over the workload's data. */
   readonly restored?: Backup
   /** Writes that the action deleted on purpose, as an application would. */
   readonly deletedWrites?: readonly string[]

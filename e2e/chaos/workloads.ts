@@ -64,7 +64,7 @@ export const workloads: Readonly<Record<WorkloadName, Workload>> = {
 
 export const serviceName = (workload: WorkloadName): string => `${STACK}_${workload}`
 
-/** Every volume of a workload starts with the name of its service. */
+/** Volume names start with the service name, so that `workloadOf` can find their workload. */
 export const volumeName = (workload: WorkloadName, suffix: string): string =>
   `${serviceName(workload)}-${suffix}`
 

@@ -9,7 +9,7 @@ import { type Folders, kill, readLogFile, stop } from '../fixtures/host.ts'
 import { needsVirtualDisplay } from './display.ts'
 import { type DesktopSession, electronFlags } from './session.ts'
 
-/** After SIGTERM, the app restarts the services that an operation stopped before it exits. */
+/** Allows time for the app to restart any services that an operation stopped, which it does before exiting. */
 const QUIT_TIMEOUT_MS = 30_000
 
 export interface LaunchOptions {
@@ -20,7 +20,7 @@ export interface LaunchOptions {
 export interface DesktopAppOptions extends LaunchOptions {
   readonly folders: Folders
   readonly actionTimeoutMs?: number
-  /** Playwright saves downloads and emits its `download` event. Otherwise the app shows its save dialog. */
+  /** If true, Playwright saves downloads and emits its `download` event. Otherwise the app shows its save dialog. */
   readonly acceptDownloads?: boolean
 }
 
@@ -76,7 +76,7 @@ export class DesktopApp {
     return app
   }
 
-  /** Starts the app if necessary and shows a page, as in `/c/ID/services`, in its first window at 1280 × 800. */
+  /** Starts the app if necessary and opens a route, such as `/c/ID/services`, in its first window at 1280 × 800. */
   async open(route = '/'): Promise<Page> {
     const app = await this.launch()
     const page = app.windows()[0] ?? (await app.waitForEvent('window', { timeout: 60_000 }))

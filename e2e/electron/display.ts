@@ -29,7 +29,7 @@ export const needsVirtualDisplay = (): boolean =>
 
 export async function openDisplay(): Promise<Display> {
   if (!needsVirtualDisplay()) {
-    // The app gets another HOME, so X would not find the default file.
+    // The app runs with a different HOME, so it needs the explicit path of .Xauthority.
     const env = { XAUTHORITY: process.env.XAUTHORITY ?? join(homedir(), '.Xauthority') }
     return { env, close: () => Promise.resolve() }
   }

@@ -17,7 +17,7 @@ export const electronFlags = ['--disable-gpu']
 
 export interface DesktopSession {
   readonly runtime: ElectronRuntime
-  /** The ordinary user who runs Electron. Null if that is this process's own user. */
+  /** The non-root user who runs Electron. Null if Electron runs as the current user. */
   readonly user: { readonly uid: number; readonly gid: number } | null
   /** The built app, to pass to Electron as its first argument. Build before you start the session. */
   readonly appDir: string
@@ -25,7 +25,7 @@ export interface DesktopSession {
   readonly playwrightExecutable: string | undefined
   /** An empty folder that the session's user can write to. It lasts until `close`. */
   readonly cacheDir: string
-  /** The environment of a user with this home folder on the session's display. */
+  /** Returns the environment variables for running a program on the session's display with the given home folder. */
   environment(home: string): Record<string, string>
   /** Makes the session's user the owner of these files and folders. */
   giveToUser(...paths: string[]): void

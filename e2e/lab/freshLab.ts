@@ -25,12 +25,12 @@ export interface FreshLabOptions {
 
 export interface FreshLab {
   readonly folder: string
-  /** The first three bytes of its addresses. */
+  /** The first three octets of the hosts' IP addresses. */
   readonly net: string
   address(node: string): string
   /** `SHA256:…` of the host's key. */
   fingerprint(node: string): string
-  /** The path of root's key; also accepted for `ops`. */
+  /** The path of the private SSH key for the `root` and `ops` accounts. */
   readonly key: string
   /** An SSH endpoint for root, with the host key pinned. */
   ssh(node: string): {

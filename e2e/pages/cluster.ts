@@ -35,7 +35,7 @@ export class Cluster {
 export class Screen {
   readonly page: Page
   readonly #id: string
-  /** The page's own content, without rail, header and sidebar. */
+  /** The page content, excluding the cluster list, header and sidebar. */
   readonly main: Locator
   /** The page's title. On the overview, this is the health summary. */
   readonly title: Locator

@@ -21,7 +21,7 @@ export class NativeUi {
     this.#app = app
   }
 
-  /** From now on, message boxes wait for `answer` instead of appearing. */
+  /** Intercepts message boxes, so that each one waits for a call to `answer` instead of appearing. */
   static async attach(app: ElectronApplication): Promise<NativeUi> {
     await app.evaluate(({ dialog, BrowserWindow }) => {
       globalThis.messageBoxes = []
@@ -41,7 +41,7 @@ export class NativeUi {
     await expect.poll(first).toMatchObject({ title: 'Swarmdeck', hasParent: true })
     const { message, detail = '', buttons } = (await first())!
     expect(buttons, message).toContain(button)
-    // The click can end the process, so it happens after this call has returned.
+    // The click can quit the app, so it is delayed until `evaluate` has returned.
     await this.#app.evaluate((_, index) => {
       const open = messageBoxes.shift()
       setTimeout(() => open?.respond(index), 20)

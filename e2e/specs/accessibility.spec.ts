@@ -17,7 +17,7 @@ async function findViolations(page: Page, label: string): Promise<string[]> {
   await page.evaluate(() =>
     Promise.all(document.getAnimations().map((each) => each.finished.catch(() => null))),
   )
-  // Without legacy mode, axe opens a second page for every scan. That is needed only for frames.
+  // Legacy mode stops axe from opening a second page for every scan, which only pages with iframes need.
   const { violations } = await new AxeBuilder({ page }).setLegacyMode(true).analyze()
   return violations.flatMap(({ id, help, nodes }) =>
     nodes.map((node) => `${label}: ${id}: ${help}: ${node.target.join(' ')}: ${node.html.slice(0, 160)}`),

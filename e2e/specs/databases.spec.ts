@@ -6,7 +6,7 @@ test(
   { tag: '@core' },
   async ({ demo: screen }) => {
     const { page } = screen
-    // The demo's sample rule would also cover the new database.
+    // Disable the demo's sample backup rule, because it would also cover the new database.
     await screen.goTo('automation')
     const backupRule = screen.main.getByRole('switch', { name: 'Run “Back up all data”' })
     // The rows are reordered while the sample rules run, so a click at a position could hit another rule.

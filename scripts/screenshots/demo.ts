@@ -44,7 +44,7 @@ const screenshots: readonly Screenshot[] = [
   {
     name: 'overview',
     path: 'overview',
-    // The headline keeps showing a finished change for a moment.
+    // Wait for "is starting" to disappear: the headline shows it for a moment after the service has started.
     act: (page) => page.getByRole('heading', { name: 'is starting' }).waitFor({ state: 'hidden' }),
     narrow: true,
   },
@@ -144,7 +144,7 @@ async function captureAll(page: Page, camera: Camera, only: string | undefined):
 
 /** Loads a page from scratch, and discards what was typed for the previous screenshot. */
 async function reset(page: Page, path: string): Promise<void> {
-  // Unlike a navigation, this does not make a changed form ask for confirmation.
+  // Unlike navigating, replaceState does not trigger the prompt about unsaved changes.
   await page.evaluate((hash) => history.replaceState(history.state, '', `#${hash}`), path)
   await page.reload()
   await waitForRender(page)

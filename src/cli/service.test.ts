@@ -1,4 +1,4 @@
-// Checks the steps that `swarmdeck service install` generates. The unit was tried separately with real systemd.
+// Checks the steps that `swarmdeck service install` generates. The unit file was tested separately with real systemd.
 import { expect, it } from 'vitest'
 import { isWindows } from '../testing/platform/platformFixture.ts'
 import { toShellScript, installSteps, type HostInfo } from './service.ts'

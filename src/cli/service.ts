@@ -217,7 +217,7 @@ const readHostInfo = (script: string): HostInfo => ({
   isWorldReadable,
 })
 
-/** `getent` also finds entries from a directory service, which are not in the files. */
+/** `getent` also finds entries from a directory service, which are not in /etc/passwd or /etc/group. */
 const hasEntry = (file: '/etc/passwd' | '/etc/group', name: string): boolean =>
   spawnSync('getent', [file.slice(5), name]).status === 0 ||
   readFileSync(file, 'utf8')

@@ -120,7 +120,7 @@ describe('the swarm', () => {
   })
 
   it('renews node certificates one by one and then trusts only the new root', async () => {
-    // The demo follows the system clock, so fake it to observe each step.
+    // The demo engine uses the system clock, so fake the clock to observe each step.
     vi.useFakeTimers({ toFake: ['Date'] })
     onTestFinished(() => void vi.useRealTimers())
     const before = await swarm()

@@ -73,7 +73,7 @@ const CLOSE_TIMEOUT_MS = 1800
 /** How often to connect to all saved clusters, including any that another process has added. */
 const CONNECT_INTERVAL_MS = 10_000
 
-/** The contributions of all features. A missing handler, action kind or tool does not compile. */
+/** Everything that the features provide. A missing handler, action kind or tool is a compile error. */
 interface AllFeatures {
   readonly handlers: Handlers
   readonly actions: ActionTable
@@ -178,7 +178,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     ? createLease(store.database, 'background', deps.host, deps.log)
     : null
   const nodes = createNodesFeature(core, {
-    // Limited to the clusters whose metrics are recorded. The demo's addresses are fake.
+    // Watch only clusters whose metrics are recorded. Skip the demo, because its node addresses are fake.
     watched: () =>
       background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],
   })

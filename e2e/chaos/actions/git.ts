@@ -1,4 +1,4 @@
-// Pushes to a branch that a small, separate stack follows. Afterward, the stack must match the branch, or an
+// Pushes to the branch from which a small stack auto-deploys. Afterward, the stack must match the branch, or an
 // alert must explain why it does not.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -128,7 +128,7 @@ async function run(
     outcome,
     async findHarm() {
       const harm: string[] = []
-      // The rule keeps running if only the polling request was interrupted.
+      // If only the test's request was interrupted, the rule is still running, so wait for it to finish.
       await retry(async () => {
         if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
           throw new Error('The image rule is still running.')

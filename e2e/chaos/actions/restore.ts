@@ -11,7 +11,7 @@ export function restore(random: Random): Action {
   const workload = random.pick(workloadNames)
   const age = random.pick(['oldest', 'newest'])
   const node = random.chance(50) ? null : random.pick(NODES)
-  // A backup of a volume that the service has since left would be restored into that old volume.
+  // Skip backups of volumes that the service no longer uses, because they would be restored into the unused volume.
   const findBackup = ({ backups, tasks }: Context): Backup | undefined =>
     backups
       .filter(({ writes }) => writes !== null)

@@ -1,4 +1,4 @@
-// One path through each SSH dialog. The login methods and their errors are tested in src/main/core.
+// Tests one scenario for each SSH dialog. Authentication methods and their errors are tested in src/main/core.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {

@@ -25,7 +25,7 @@ interface Fixtures {
   bus: { env: Record<string, string>; start(program: string, ...args: string[]): ChildProcess }
   /** Writes a small Electron app and returns its folder. */
   writeApp: (manifest: object, source: string) => string
-  /** Swarmdeck with more fields in its package.json, and with the real keyring, which Playwright turns off. */
+  /** Creates an app with extra package.json fields. It uses the real keyring, which Playwright normally disables. */
   customApp: (manifest?: object) => DesktopApp
 }
 
@@ -47,7 +47,7 @@ const test = base.extend<Fixtures>({
     test.skip(missing !== null, missing ?? '')
     const runtimeDir = join(folders.home, 'run')
     mkdirSync(runtimeDir, { mode: 0o700 })
-    // No service directories, so that the bus starts no keyring or notification daemon on demand.
+    // The configuration lists no service directories, so D-Bus cannot auto-start a keyring or notification daemon.
     const config = join(runtimeDir, 'bus.conf')
     const address = `unix:path=${runtimeDir}/bus`
     const policy =

@@ -17,7 +17,7 @@ test(
       const pid = await app.evaluate(({ webContents }) =>
         webContents.getAllWebContents()[0]?.getOSProcessId(),
       )
-      // 2 is seccomp's filter mode. A nested PID namespace shows as a second number.
+      // `Seccomp: 2` means filter mode. A second number after `NSpid` means a nested PID namespace.
       if (process.platform === 'linux') {
         expect(readFileSync(`/proc/${pid}/status`, 'utf8')).toMatch(/^NSpid:\s+\d+\s+\d+[^]*^Seccomp:\s+2$/m)
       }

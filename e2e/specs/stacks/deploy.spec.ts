@@ -10,7 +10,7 @@ const web = (tag: string) => `registry.lab:5000/web:${tag}`
 /** Allows time for pulling images and for starting and stopping tasks. */
 const longTimeout = { timeout: 90_000 }
 
-/** Speeds up deploys: the sample images ignore the stop signal, and an update monitors each new task. */
+/** Shortens the stop grace period (the sample images ignore SIGTERM) and the update monitor period. */
 const fastUpdateYaml = `    stop_grace_period: 1s
     deploy:
       update_config:

@@ -176,7 +176,7 @@ function top(call: RouteContext): RouteResponse {
 
 type Program = readonly [command: string, uid: number, share: number]
 
-/** Other images get a single generic server process. */
+/** An image that is not listed here shows a single generic server process. */
 const PROGRAMS_BY_IMAGE: ReadonlyArray<readonly [image: RegExp, programs: readonly Program[]]> = [
   [
     /postgres/,

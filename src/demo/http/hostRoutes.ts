@@ -135,7 +135,7 @@ interface DemoContainer {
   readonly SizeRw: number
   readonly Labels: Readonly<Record<string, string>>
   readonly Mounts: ReadonlyArray<{ readonly Name: string | undefined }>
-  /** Go's zero time until the container exits. Docker only reports this on inspect. */
+  /** The exit time, or Go's zero time if the container has not exited. Docker reports it only on inspect. */
   readonly finishedAt: string
   readonly oomKilled: boolean
   readonly isUnhealthy: boolean

@@ -9,7 +9,7 @@ import { hash32 } from '../random.ts'
 
 interface ScratchContainer {
   readonly volume: string
-  /** A job exits as soon as it starts. */
+  /** True if the container exits as soon as it starts. */
   readonly isJob: boolean
   state: 'created' | 'running' | 'exited'
 }
@@ -69,7 +69,7 @@ export function scratchArchive(id: string, modified: Date): Pack {
   return archive
 }
 
-/** File sizes by name. The demo keeps no content, and the file names of different volumes do not collide. */
+/** Sizes of uploaded files by name. One map serves all volumes, because their file names do not collide. */
 const uploadedSizes = new Map<string, number>()
 
 export async function receiveScratchArchive(archive: Readable): Promise<void> {

@@ -19,7 +19,7 @@ const createdObjects = [
 const labeled = { ago: 118 } as const
 const paused = { ago: 214, took: 9 } as const
 
-/** The creation time, in epoch milliseconds, that the seeded history implies for a slot's task. Null if any time works. */
+/** Returns when the slot's task was created in the seeded history, in epoch milliseconds, or null if unspecified. */
 export function getSeededCreationTime(cluster: Cluster, service: string, slot: number): number | null {
   const rollout = rollouts.find((each) => each.service === service)
   if (rollout) return minutesAgo(cluster, rollout.ago) + slot * 5_000
@@ -93,7 +93,7 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   }
   const from = minutesAgo(cluster, paused.ago)
   const until = minutesAgo(cluster, paused.ago - paused.took)
-  // Pick a node that received no task while it was supposedly paused.
+  // The history includes a paused node, so pick a node that received no task during that period.
   const pausedNode = cluster.nodeList.find(
     (node) =>
       node !== last &&

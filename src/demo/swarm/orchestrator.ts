@@ -146,7 +146,7 @@ export class Orchestrator {
         this.#cluster.clock.after(delayMs, again)
       return
     }
-    // A task that failed while preparing did not wait out the restart delay, so its replacement waits before preparing.
+    // If the task failed while preparing, the restart delay has not elapsed yet. Delay preparing its replacement.
     const wasWaiting = task.desired === 'ready'
     stopTask(this.#cluster, task, 'shutdown')
     const condition = policy?.Condition ?? 'any'

@@ -135,7 +135,7 @@ function demandOf(name: string, task: DemoTask): Demand {
 const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
   cluster.services.get(serviceId)?.Spec.Name ?? serviceId
 
-/** @param at Unix seconds. Times before the task started represent its predecessor. */
+/** @param at Unix seconds. For times before the task started, simulates the previous task in its slot. */
 function memoryAt(name: string, task: DemoTask, at: number): number {
   const { wave, mib: usual } = demandOf(name, task)
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0

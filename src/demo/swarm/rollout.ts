@@ -15,7 +15,7 @@ interface Replacement {
   readonly task: DemoTask
 }
 
-/** Follows `UpdateConfig` (or `RollbackConfig`): parallelism, delay, order, monitor, failure ratio. */
+/** Applies `UpdateConfig` (or `RollbackConfig`): parallelism, delay, order, monitor, failure ratio. */
 export class Rollout {
   readonly #cluster: Cluster
   readonly #service: DemoService

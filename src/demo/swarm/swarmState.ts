@@ -32,7 +32,7 @@ export interface DemoSwarm {
   /** The trust root and the issuer differ during a root rotation. */
   tls: TlsInfo
   rotating: boolean
-  /** Rotation counts. */
+  /** How many times each join token, the unlock key and the root CA have been rotated. */
   readonly rounds: { worker: number; manager: number; unlockKey: number; root: number }
   /** Whether this engine has left the swarm. */
   left: boolean
@@ -69,7 +69,7 @@ export function newSwarm(id: string, createdAt: string, version: number): DemoSw
   }
 }
 
-/** Tokens contain a digest of the root CA, so both change when it is rotated. */
+/** Both join tokens contain a digest of the root CA, so rotating the CA changes them. */
 export function joinTokens({ id, rounds, tls }: DemoSwarm): { Worker: string; Manager: string } {
   const root = base36(tls.TrustRoot, 50)
   const token = (role: 'worker' | 'manager'): string =>

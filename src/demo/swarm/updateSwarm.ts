@@ -51,7 +51,7 @@ function withRoots(spec: SwarmSpec, root: string): SwarmSpec {
   return { ...spec, CAConfig: { ...spec.CAConfig, ExternalCAs: filled } }
 }
 
-/** The new root signs immediately. It replaces the old trust root once every node has a new certificate. */
+/** The new root CA starts signing immediately, and replaces the old one once every node has a new certificate. */
 function rotateRoot(cluster: Cluster): void {
   const { swarm, clock } = cluster
   swarm.rounds.root += 1

@@ -1,4 +1,4 @@
-// The result of an action that Docker accepted: its target, how to follow it and how to undo it.
+// The result of an action that Docker accepted: its target, how to track its progress and how to undo it.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation, OperationState, OperationStep } from '../../../shared/model/operation.ts'
 import type { TargetKind } from '../../../shared/actions/describeAction.ts'

@@ -11,7 +11,7 @@ export interface ActionContext<Tools = ActionTools> {
   readonly signal: AbortSignal
 }
 
-/** Set `commands` if they cannot be derived from the action alone. */
+/** Set `commands` if the equivalent CLI commands cannot be derived from the action alone. */
 export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
 
 export interface ActionDefinition<Input extends Action, Tools = ActionTools> {

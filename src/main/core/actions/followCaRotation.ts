@@ -1,4 +1,4 @@
-// Follows a root CA rotation until every node has a certificate from the new CA.
+// Polls a root CA rotation until every node has a certificate from the new CA.
 import { isRenewed, readCaRotation, type CaRotation } from '../state/caRotation.ts'
 import { formatList } from './consequence.ts'
 import type { Follower, FollowStatus } from './follower.ts'

@@ -1,4 +1,4 @@
-// Follows a drain until no tasks are left on the node.
+// Polls a drain until no tasks are left on the node.
 import type { Availability } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -15,12 +15,15 @@ import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } f
 
 /** If Docker does not replace a failed task within this time, the job counts as failed. */
 const ABANDONED_AFTER_MS = 15_000
-/** Without `max_attempts`, Docker retries forever. The job then counts as failed after this many failures and this much time. */
+/**
+ * Without `max_attempts`, Docker retries forever. Such a job counts as failed once it has failed MIN_FAILURES
+ * times and MIN_RETRY_MS has passed since its first failure.
+ */
 const MIN_FAILURES = 3
 const MIN_RETRY_MS = 60_000
 
 export interface JobSnapshot extends Pick<ServiceSnapshot, 'service' | 'spec' | 'tasks' | 'nodes' | 'nowMs'> {
-  /** Docker increments it with every update of a job. `tasks` holds only the tasks of this iteration. */
+  /** The job's run number, which Docker increments on every update. `tasks` holds only the tasks of this run. */
   readonly iteration: number
 }
 

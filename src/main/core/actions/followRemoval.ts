@@ -1,4 +1,4 @@
-// Follows a removed service until its last task is gone.
+// Polls a removed service until its last task is gone.
 import type { Task } from '../../../shared/model/task.ts'
 import { TASK_STOP_TIMEOUT_MS } from './timeouts.ts'
 import { readTasks } from './readTasks.ts'
@@ -33,7 +33,7 @@ const hasContainer = ({ phase }: Task): boolean =>
 
 /**
  * @param unreachable tasks on down nodes, which stop when the node is back
- * @param location as in ` on node2`
+ * @param location a message suffix, such as ` on node2`
  */
 export function getRemovalStatus(
   remaining: number,

@@ -10,7 +10,7 @@ afterEach(async () => {
   await fake?.close()
 })
 
-/** Follows the promotion of node2. `after` advances the clock and polls once. */
+/** Tracks the promotion of node2. `after` advances the clock and polls once. */
 async function followPromotion() {
   vi.useFakeTimers({ toFake: ['Date'] })
   const nodeStatus: { state: string; reachability?: string } = { state: 'ready' }

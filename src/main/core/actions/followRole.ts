@@ -1,4 +1,4 @@
-// Follows a promotion or demotion until the node has joined or left the manager quorum.
+// Polls a promotion or demotion until the node has joined or left the manager quorum.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { getNode } from '../state/read/nodes.ts'
@@ -76,7 +76,7 @@ function getRoleStatus(
   )
 }
 
-/** The managers connect back to a new manager before they admit it. Until then, Docker refuses to demote it. */
+/** Existing managers must connect to a promoted node before it joins the quorum. Until then, it cannot be demoted. */
 function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): string {
   const symptom =
     state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`

@@ -35,13 +35,13 @@ type ServiceReader = (
 
 interface FollowOptions {
   readonly read?: ServiceReader
-  /** Follows the service as a job, whatever its mode. */
+  /** If true, treat the service as a job, regardless of its mode. */
   readonly asJob?: boolean
   /** If true, do not wait for a job to finish. */
   readonly skipJob?: boolean
 }
 
-/** GET /services/{id} and GET /tasks of that service only, with the filter the docker CLI uses for its progress. */
+/** Polls one service and its tasks, using the same task filter as the Docker CLI's progress display. */
 export function followService(
   serviceId: string,
   rollback: boolean,
@@ -99,11 +99,11 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
   }
 }
 
-/** Slightly longer than the followers' poll interval, so that they all end up in the same batch. */
+/** Slightly longer than the poll interval, so that one batch includes a poll for every watched service. */
 const BATCH_INTERVAL_MS = 1200
 const READ_TIMEOUT_MS = 25_000
 
-/** Combines the polls of many followed services into about one request per second. */
+/** Combines the polls of many watched services into about one request per second. */
 export function createBatchReader(): ServiceReader {
   let next: {
     readonly ids: Set<string>

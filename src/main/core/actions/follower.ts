@@ -14,7 +14,7 @@ export interface FollowStatus {
   readonly detail: string
   /** New log lines since the last poll. */
   readonly log: readonly string[]
-  /** The cluster is temporarily unreachable; `detail` gives the reason. */
+  /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
   /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
   readonly timeoutMs?: number
@@ -30,7 +30,7 @@ export interface Follower {
   resume(): void
 }
 
-/** Measures the time without progress. A state that was seen before is not progress, so a flapping service cannot reset it. */
+/** Measures the time without progress. Only a new state resets the timer, so a flapping service still times out. */
 export class StallTimer {
   readonly #states = new Set<string>()
   #progressAt: number | null = null

@@ -1,4 +1,4 @@
-// Jobs on a real swarm, through the REST API: a job's result is the result of the change that ran it.
+// Tests jobs on a real swarm through the REST API. An operation that starts a job succeeds only if the job does.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { WebHost } from '../../server/webHost.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'

@@ -71,7 +71,7 @@ export async function* runBatch(
   }
 }
 
-/** Limits the summary only. Each step still shows its own error. */
+/** The maximum number of errors in the summary. Each step still shows its own error. */
 const MAX_LISTED_ERRORS = 4
 
 /** Returns the messages of the remaining errors, to append to the first error's message. */

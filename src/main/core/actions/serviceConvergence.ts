@@ -99,7 +99,7 @@ export class ServiceConvergence {
     switch (state) {
       case 'paused':
       case 'rollback_paused': {
-        // Docker pauses the update when a task exits early, even successfully. Nothing is left to update then.
+        // Docker pauses an update if a task exits early, even successfully. Ignore the pause if all tasks have settled.
         if (counts.settled && counts.completedSlots.size > 0 && !isAutoRollback) break
         const what = state === 'paused' ? 'update' : 'rollback'
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)

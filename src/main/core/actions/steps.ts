@@ -16,7 +16,7 @@ export interface StepProgress {
   readonly log?: readonly string[]
   /** True once Docker has accepted the request. Dependent steps can then start without waiting for this step. */
   readonly isAccepted?: boolean
-  /** The cluster is temporarily unreachable; `detail` gives the reason. */
+  /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
 }
 
@@ -37,7 +37,7 @@ export interface Step {
   readonly id?: string
   /** Ids of the steps that must finish first. Default: the previous step. Ready steps run in parallel. */
   readonly needs?: readonly string[]
-  /** Runs even after a failure or a stop. For steps that revert temporary changes. */
+  /** If true, the step runs even after a failure or a stop. Use it for steps that revert temporary changes. */
   readonly always?: boolean
   /** If this step throws, stop all other steps. By default, only its dependents are skipped. */
   readonly halts?: boolean

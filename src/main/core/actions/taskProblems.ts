@@ -14,7 +14,7 @@ export interface ProblemContext {
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
 }
 
-/** As in `no node meets its constraints (node.role==x): no suitable node (…)`; null if there is no problem. */
+/** Returns a reason such as `no node meets its constraints (node.role==x): …`, or null if there is no problem. */
 export function describeTaskProblem({ service, tasks, nodes }: ProblemContext): string | null {
   const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
   if (stuck !== undefined && stuck.error !== null) {
@@ -25,7 +25,7 @@ export function describeTaskProblem({ service, tasks, nodes }: ProblemContext): 
   return explainTaskFailure(failure, service, nodes)
 }
 
-/** Why a single task failed, in the same format. */
+/** Explains why a single task failed, in the same format as `describeTaskProblem`. */
 export function explainTaskFailure(
   task: Task,
   service: ProblemContext['service'],
@@ -41,13 +41,13 @@ const hostnames = (tasks: readonly Placed[], nodes: ProblemContext['nodes']): st
   ...new Set(tasks.flatMap(({ nodeId }) => nodes.get(nodeId ?? '')?.hostname ?? [])),
 ]
 
-/** As in ` on node1 and node2`; empty if no node is known. */
+/** Returns a suffix such as ` on node1 and node2`, or an empty string if no node is known. */
 export function onNodes(tasks: readonly Placed[], nodes: ProblemContext['nodes']): string {
   const names = hostnames(tasks, nodes)
   return names.length === 0 ? '' : ` on ${formatList(names)}`
 }
 
-/** As in `node3 is down`; null if none of the tasks is on a node that is down. */
+/** Returns a message such as `node3 is down`, or null if none of the tasks is on a node that is down. */
 export function describeDownNodes(tasks: readonly Placed[], nodes: Nodes): string | null {
   const lost = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')
   const names = hostnames(lost, nodes)

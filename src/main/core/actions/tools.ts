@@ -62,7 +62,7 @@ export interface ActionTools {
   readonly imageRule?: ImageRule
 }
 
-/** The caller defaults to Swarmdeck itself. */
+/** If `caller` is omitted, actions are attributed to Swarmdeck itself. */
 export type GetTools = (connection: ActionTools['connection'], caller?: Caller) => ActionTools
 
 /** Updates a stack's file along with its service, so that the next deploy does not revert the change. */
@@ -99,7 +99,7 @@ export interface Pin {
   readonly name: string
   /** IDs of the nodes that hold the service's data. Empty if the service can run on any node. */
   readonly nodes: readonly string[]
-  /** Added to the spec; empty if the service's own constraints are enough. */
+  /** The constraints added to the spec. Empty if the service's existing constraints already pin it. */
   readonly constraints: readonly string[]
 }
 
@@ -128,7 +128,7 @@ export interface FoundVolume {
   readonly stack: string | null
   /** Includes the driver name under the key `driver`. Passwords are omitted. */
   readonly options: Readonly<Record<string, string>>
-  /** Identifies the omitted password, so that options can be compared. */
+  /** A fingerprint of the omitted password, so that volumes with different passwords can be told apart. */
   readonly passwordMark: string
 }
 
@@ -138,11 +138,11 @@ export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
 export interface NewestImageOptions {
   /** Images whose tags are skipped, with or without a digest. */
   readonly except?: readonly string[] | undefined
-  /** A preview is repeated every few seconds, so it may reuse a recent tag list. */
+  /** True for a preview, which may use a cached tag list because it repeats every few seconds. */
   readonly isPreview?: boolean
 }
 
-/** The calling rule's state from earlier runs. */
+/** State saved from earlier runs of the automation rule that started the action. */
 export interface ImageRule {
   /** True if the rule runs only once and has not succeeded yet. */
   readonly isOneTime: boolean

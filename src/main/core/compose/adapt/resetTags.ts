@@ -89,7 +89,7 @@ function resetInside(
 const describeOverridden = (definitions: readonly RuleContext[]): string =>
   definitions.length === 0 ? '' : `, overriding ${joinNames(definitions.map(({ file }) => file.path))}`
 
-/** Resolves the tags in a base service, so that services that extend it do not inherit them. */
+/** Resolves `!reset` and `!override` in a base service, so that extending services do not inherit the tags. */
 export function resolveMergeTags(map: YAMLMap): void {
   for (const { key, value } of map.items) {
     const tag = getMergeTag(value)

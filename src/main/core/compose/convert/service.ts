@@ -135,7 +135,7 @@ const ulimitsOf = ({ ulimits }: ComposeService): Json[] =>
     ({ Name }) => Name,
   )
 
-/** Builds the sorted CapabilityAdd and CapabilityDrop lists. A capability in both is added. */
+/** Builds the sorted CapabilityAdd and CapabilityDrop lists. If a capability is in both, `cap_add` wins. */
 function capabilitiesOf({ cap_add: added = [], cap_drop: dropped = [] }: ComposeService): Json {
   const add = normalizeCapabilities(added)
   const drop = normalizeCapabilities(dropped).filter((name) => !add.includes(name))

@@ -92,7 +92,7 @@ export interface ObjectChange {
   readonly labels: boolean
   /** Whether the data differs, which Docker rejects. Null for secrets, because they cannot be read. */
   readonly data: boolean | null
-  /** Whether the driver or templating differs. Docker accepts this along with the labels. */
+  /** Whether the driver or templating differs. Docker accepts these changes in an update. */
   readonly driver: boolean
 }
 

@@ -65,7 +65,7 @@ export function exportService(context: ExportContext, service: LiveService, key:
   }
 }
 
-/** Returns the image as written in the last deployed file, unless it has changed. Omits auto-resolved digests. */
+/** Returns the image from the last deployed file, or the running image if it differs. Omits auto-resolved digests. */
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [running = ''] = container.Image.split('@')
   const declared = service.Spec.Labels[imageLabel] ?? ''
@@ -332,7 +332,7 @@ function exportIpam({ live, notes }: ExportContext, network: LiveNetwork): Tree 
   })
 }
 
-/** Whether Docker could have assigned this subnet automatically. It does so for IPv4 only. */
+/** Whether Docker could have assigned this subnet automatically. Docker auto-assigns only IPv4 subnets. */
 export const isFromPool = (
   subnet: string,
   pools: { readonly ranges: readonly string[]; readonly size: number },

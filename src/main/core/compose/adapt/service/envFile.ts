@@ -116,7 +116,7 @@ function environmentOf({ node }: RuleContext): ReadonlyMap<string, string | null
   )
 }
 
-/** Stack variables may be secret or change later, so they stay as references and are not inlined. */
+/** Keeps stack variables as `${NAME}` references, because their values may be secret or change later. */
 function createExternalLookup(
   { stack }: RuleContext,
   environment: ReadonlyMap<string, string | null>,
