@@ -1,5 +1,5 @@
 // The browser host's HTTP server: pages, WebSockets, REST and metrics on one port. Every request needs a valid
-// Host and Origin, and all but the pages need a token. Git webhooks are checked by signature instead.
+// Host and Origin, and everything except pages needs a token. Git webhooks are checked by signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'

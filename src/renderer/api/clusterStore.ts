@@ -1,4 +1,4 @@
-// The live state of one cluster. It follows `cluster.watch` while in use and for a while afterward, so that switching
+// The live state of one cluster. It subscribes to `cluster.watch` while in use and for a while afterward, so that switching
 // between clusters does not reload everything.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'

@@ -11,7 +11,7 @@ export const keys = {
   found: ['found'] as const,
   connection: (connectionId: string) => ['c', connectionId] as const,
   stacks: (connectionId: string) => ['c', connectionId, 'stacks'] as const,
-  /** Must be the service ID rather than its name, so that cacheSync can invalidate it. */
+  /** `id` must be the service's ID, not its name, so that cacheSync can invalidate the query. */
   service: (connectionId: string, id: string) => ['c', connectionId, 'service', id] as const,
   node: (connectionId: string, id: string) => ['c', connectionId, 'node', id] as const,
   /** Swarm-wide data: settings, CA and recovery. */
@@ -102,7 +102,7 @@ export const nodeTasksQuery = (client: Client, connectionId: string, id: string)
     queryFn: ({ signal }) => client.nodes.tasks({ connectionId, node: id }, { signal }),
   })
 
-/** Host details read over the node's connection. The route is in the key because it determines which details are available. */
+/** Details of the node's host. `route` is in the query key because the available details depend on how the node is reached. */
 export const nodeMachineQuery = (client: Client, connectionId: string, id: string, route: string) =>
   queryOptions({
     // Not under the node's key, which is invalidated by every task change.

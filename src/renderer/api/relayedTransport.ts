@@ -5,7 +5,7 @@ import { TransportListeners } from '../../shared/rpc/transport.ts'
 import { errorData } from './followStream.ts'
 import type { TransportOpener } from './transport.ts'
 
-/** These errors also occur while the service restarts or updates. */
+/** Includes `port.closed` and `host.otherVersion`, which occur while the always-on host restarts or updates. */
 const isTransient = ({ code, retryable }: AppError): boolean =>
   retryable || code === 'port.closed' || code === 'host.otherVersion'
 

@@ -36,7 +36,7 @@ export function atField(error: AppError, field: string): AppError {
 
 export interface Wait {
   readonly seconds: number
-  /** Whether taking longer is an error. Otherwise the response has the state `running`. */
+  /** If true, a timeout is an error. If false, a timeout returns the operation with the state `running`. */
   readonly isDeadline: boolean
 }
 

@@ -20,7 +20,7 @@ export interface RestRequest {
   readonly signal: AbortSignal
 }
 
-/** Throws `input.invalid` at the first unknown or invalid field. */
+/** Throws an `input.invalid` error that names the first unknown or invalid field. */
 export function parseInput<S extends z.ZodType>(schema: S, input: unknown): z.output<S> {
   rejectUnknownFields(schema, input)
   const parsed = schema.safeParse(input)

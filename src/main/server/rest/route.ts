@@ -4,7 +4,7 @@ import type { RestResponse } from './response.ts'
 
 type HttpMethod = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
-/** The schemas describe the input. `run` validates it, because some routes must first look up or normalize values. */
+/** The schemas only document the input. Validation is left to `run`, which may need to normalize values first. */
 export interface Handler {
   /** Path parameters that are not listed here are plain strings. */
   readonly params?: z.ZodObject

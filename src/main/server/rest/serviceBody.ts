@@ -15,7 +15,7 @@ export const serviceBody = z.object({ ...serviceDraft.shape, ...shorthandSchema.
 
 /**
  * Accepts a full draft and these shorthands: a top-level `replicas` (default 1), `mode` as a string, `env` as
- * `{"NAME":"value"}` or `["NAME=value"]`, and ports without `published`. Throws `input.invalid` at the field.
+ * `{"NAME":"value"}` or `["NAME=value"]`, and ports without `published`. Throws `input.invalid` for an invalid field.
  */
 export function parseServiceBody(body: Readonly<Record<string, unknown>>): ServiceDraft {
   const { replicas, mode, env, ports, ...rest } = parseInput(shorthandSchema, body)

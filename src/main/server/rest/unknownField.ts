@@ -12,7 +12,7 @@ const dockerAliases: Readonly<Record<string, string>> = {
   environment: 'env',
 }
 
-/** Throws `input.invalid` at the first field, at any depth, that is not in `schema`. Null counts as omitted. */
+/** Throws `input.invalid` for the first field, at any depth, that is not in `schema`. Null counts as omitted. */
 export function rejectUnknownFields(
   schema: z.core.$ZodType,
   value: unknown,

@@ -44,7 +44,7 @@ export interface ActionFormProps {
   readonly onRecheck?: () => void
   /** The form's fields, or a render function that receives the current preview and error. */
   readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
-  /** Rendered below the error, to offer a way to proceed. */
+  /** Renders content below the error, such as a button that lets the user proceed. */
   readonly afterError?: (refusal: AppErrorData) => ReactNode
   /** Whether `children` contain a field to focus. Default: true if there are children. */
   readonly hasField?: boolean

@@ -27,7 +27,7 @@ const versions = [
   { value: 'minor', label: 'The newest minor version, as in 1.x' },
 ] as const
 
-/** If the image is unchanged, follows the service's tag at run time, so that a rule never reverts a release. */
+/** If the image is unchanged, uses the tag that the service has at run time, so that a rule never reverts a release. */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
   return { ...action, image: withoutDigest(action.image), newest: action.newest ?? 'build' }
@@ -35,7 +35,7 @@ function withDefaults(action: ChangeImage): ChangeImage {
 
 export interface ImageDialogProps {
   readonly connectionId: string
-  /** With several services, each keeps its image. Only the tag is resolved again or upgraded. */
+  /** If there are several actions, each service keeps its image name, and only its tag is resolved again or upgraded. */
   readonly actions: Actions
   readonly onTitle: (title: string) => void
   readonly onClose: () => void

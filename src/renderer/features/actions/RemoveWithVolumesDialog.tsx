@@ -36,7 +36,7 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
     ?.get()
     .services.find(({ name }) => name === nameOf(removal))
   const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
-  // A preview environment's own volumes are always removed.
+  // Volumes that belong to a preview environment are always removed, so they are not offered as options.
   const volumeOptions = useMemo(
     () =>
       volumesOf(inventory, removal).filter(

@@ -13,7 +13,7 @@ import { notifyError } from '../connections/notifyError.ts'
 
 interface ScaleBack {
   readonly field: ReactNode
-  /** The field is empty or holds a valid time. */
+  /** True if the field is empty or holds a valid time. */
   readonly isReady: boolean
   /** Creates rules that undo these scale operations at the entered time. */
   readonly save: (operations: readonly Operation[]) => void

@@ -31,7 +31,7 @@ export interface ActivityListProps {
 export function ActivityList({ connectionId, service, show = 'all', typed = '', empty }: ActivityListProps) {
   const [params] = useSearchParams()
   const linkedTime = getLinkedTime(params)
-  // A chart marker can link to an old change, so load as much as possible.
+  // If the URL points to a specific change, load the maximum number of entries, because the change may be old.
   const [limit, setLimit] = useState(linkedTime === null ? INITIAL_LIMIT : MAX_LIMIT)
   const { events, error } = useEvents(connectionId, limit, service?.name)
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))

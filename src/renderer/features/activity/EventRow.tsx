@@ -18,7 +18,7 @@ const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
 export interface EventRowProps {
   readonly event: SwarmEvent
   readonly connectionId: string
-  /** Highlights the row as the target of a link. */
+  /** Highlights the row if the page URL points to this event. */
   readonly isCurrent?: boolean
   /** Rendered at the end of the row. */
   readonly children?: ReactNode

@@ -9,7 +9,7 @@ import { groupByDay, type TimelineEntry } from './timeline.ts'
 import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
-/** Entries this close to the linked time are highlighted, because one change emits events over several seconds. */
+/** Entries this close to the time in the URL are highlighted, because one change emits events over several seconds. */
 const MATCH_WINDOW_MS = 20_000
 
 export interface TimelineProps {
@@ -77,7 +77,7 @@ export const keyOf = (item: TimelineEntry): string | number =>
 interface TimelineItemProps {
   readonly row: TimelineRow
   readonly connectionId: string
-  /** Highlights the row as the target of a link. */
+  /** Highlights the row if the page URL points to this entry. */
   readonly isCurrent?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Loads a cluster's recorded events, then follows new ones.
+// Loads a cluster's recorded events, then subscribes to new events.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -14,7 +14,7 @@ export interface Events {
 }
 
 /**
- * @param limit how many past events to request. Twice as many are kept.
+ * @param limit how many past events to request. With live events, the list can grow to twice this size.
  * @param name limits the events to the object with this name
  */
 export function useEvents(connectionId: string, limit: number, name?: string): Events {

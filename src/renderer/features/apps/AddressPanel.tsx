@@ -146,7 +146,7 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
     >
       <TagsInput
         label="Domains"
-        // There are no suggestions, and an open dropdown would swallow the first Escape.
+        // Keep the dropdown closed: it has no suggestions, and would consume the first Escape key press.
         dropdownOpened={false}
         description={
           hasTraefik

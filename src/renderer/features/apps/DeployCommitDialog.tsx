@@ -58,7 +58,7 @@ function DeployCommitDialog({
       client.apps.look({ ...source, ref: selection?.ref ?? '', type, port }, { signal }),
     enabled: needsInspection,
     retry: false,
-    // The server caches the build context for an hour.
+    // Stay well below the one hour for which the server caches the build context.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })

@@ -187,7 +187,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
     port: app.port,
     healthCheck: app.healthCheck ?? 'port',
   })
-  // Only changed fields are sent, because someone else may have changed the others.
+  // Send only the fields that the user edited, to avoid overwriting concurrent changes to other fields.
   const getChanges = (values: Form) => {
     const initialSettings = new Map(Object.entries(settingsOf(initialValues)))
     return Object.entries(settingsOf(values)).filter(

@@ -141,7 +141,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     formRef.current?.querySelector<HTMLElement>(pendingFocusSelector.current)?.focus()
     pendingFocusSelector.current = null
   })
-  // Schedule parsing is debounced. If the user submits before it finishes, submit again once it has.
+  // Schedule parsing is debounced, so an early submit is delayed until the schedule has been parsed.
   const isParsing = trigger === 'schedule' && triggerState.when === null && triggerState.error === null
   const submitsWhenParsed = useRef(false)
   useEffect(() => {

@@ -27,7 +27,7 @@ interface TriggerFieldsProps {
   readonly trigger: TriggerState
   /** Set if the action scales exactly one service, which enables the load trigger. */
   readonly scaleTarget?: ScaleTarget | null
-  /** Marks a missing value as an error. */
+  /** If true, a missing value is shown as an error. */
   readonly isSubmitted?: boolean
 }
 

@@ -15,7 +15,7 @@ export interface RuleStep {
 
 let lastKey = 0
 
-/** Fields that describe one service or node, and must not be copied to another. */
+/** Fields that are specific to one service or node, and must not be copied to the step's other targets. */
 const TARGET_FIELDS = new Set(['service', 'node', 'from', 'together', 'except', 'lastImage'])
 
 /** Returns the service or node that an action targets, or null if it has no single target. */

@@ -135,7 +135,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   )
 }
 
-/** In bytes. */
+/** Download progress, in bytes. */
 
 interface SaveProgress {
   readonly done: number

@@ -36,7 +36,7 @@ export interface CertificatesPanelProps {
   readonly details: SwarmDetails | null
 }
 
-/** The bars change slowly, so updating once a minute is enough. */
+/** The certificate expiry bars change slowly, so updating once a minute is enough. */
 const CLOCK_STEP_MS = 60_000
 
 export function CertificatesPanel({ connectionId, details }: CertificatesPanelProps) {
@@ -209,7 +209,7 @@ interface CertificateBarsProps {
   readonly rows: readonly CertificateRow[]
 }
 
-/** Longer lists initially show only the certificates that expire first. */
+/** With more certificates than this, the list initially shows only those that expire first. */
 const MAX_COLLAPSED_ROWS = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {

@@ -95,7 +95,7 @@ export function ClusterPage() {
   )
 }
 
-// Warns that Docker still gives new managers the address from before a restore, and offers to update it.
+// Warns that Docker still gives joining managers an outdated address after a restore, and offers to update it.
 
 function OldAddressNotice({
   old: { nodeId, name, told: recordedAddress, now: currentAddress },

@@ -20,7 +20,7 @@ export interface RestoreDialogProps {
   readonly control: DialogControl
 }
 
-/** Lists the backups of all swarms, because the target node may never have been a member. */
+/** Lists the backups of all swarms, because the target node may never have been in the swarm being restored. */
 export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, null))
@@ -119,7 +119,7 @@ function BackupPicker({ backups, isRefreshing, onRefresh, onChoose, onClose }: B
   )
 }
 
-/** Explains how to import a backup file, for example if the computer that made it is lost. */
+/** Explains how to import a backup file that was created on another computer. */
 function ImportHint({ isRefreshing, onRefresh }: Pick<BackupPickerProps, 'isRefreshing' | 'onRefresh'>) {
   const { data } = useQuery(appInfoQuery(useClient()))
   return (

@@ -19,7 +19,7 @@ export interface UnlockKeyProps {
   readonly onClose: () => void
   /** If true, the user must confirm that the key is stored before closing. */
   readonly isNew?: boolean
-  /** The setup that created the swarm. Its saved unlock key is the fallback if no manager returns the key. */
+  /** The ID of the setup wizard run that created the swarm. Its saved key is used if no manager returns the key. */
   readonly setupId?: string
 }
 

@@ -30,8 +30,8 @@ export interface BackupChoice {
 }
 
 /**
- * Sorts managers by suitability. Docker stops for a few seconds, so the best one is reachable, allows root
- * access, and is neither the leader nor the connected node.
+ * Sorts managers by suitability for a backup. A backup stops Docker for a few seconds, so the best manager is
+ * neither the leader nor the connected node. It should also be reachable and allow root access.
  * @param links node connections by node ID. Untested ones are assumed to work.
  */
 export function backupChoices(

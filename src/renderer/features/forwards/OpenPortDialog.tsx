@@ -32,7 +32,7 @@ export function openPortDialog(options: OpenPortOptions): void {
   ))
 }
 
-/** On the always-on host, asks the user to switch to this computer: a local browser cannot reach that host's 127.0.0.1. */
+/** Asks the user to switch to this computer if the always-on host is shown, because ports forwarded there are unreachable. */
 function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()
   const switchHost = useSwitchHost()

@@ -102,7 +102,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
   return null
 }
 
-/** A restarting Docker daemon recovers without help. */
+/** Excludes `docker.notRunning`, because a restarting Docker daemon recovers automatically. */
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
 /** Shown after a failover if the original manager is reachable but needs user action, such as unlocking or promotion. */

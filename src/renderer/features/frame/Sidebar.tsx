@@ -99,7 +99,7 @@ function NavItemLink({ item, isNarrow }: { readonly item: NavItem; readonly isNa
       )}
     </NavLink>
   )
-  // Even disabled tooltips take a noticeable time to render.
+  // Omit the tooltip entirely, because even a disabled tooltip is slow to render.
   if (!isNarrow) return link
   return (
     <Tooltip label={item.name} position="right">

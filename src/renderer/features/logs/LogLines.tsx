@@ -1,4 +1,4 @@
-// The virtualized list of log lines. It stays scrolled to the end while following.
+// The virtualized list of log lines. It stays scrolled to the end in follow mode.
 import { defaultRangeExtractor, useVirtualizer, type Range as Rows } from '@tanstack/react-virtual'
 import { IconChevronRight } from '@tabler/icons-react'
 import {
@@ -62,7 +62,7 @@ export function LogLines(props: LogLinesProps) {
   const content = useRef<HTMLDivElement>(null)
   /** The top visible row, which stays in place when the filter changes. */
   const topRow = useRef({ key: 0, ms: 0, into: 0 })
-  /** Only user scrolling may resume following. Programmatic scrolling must not. */
+  /** Distinguishes user scrolling, which can turn follow mode back on, from programmatic scrolling. */
   const isUserScrolling = useRef(false)
   /** The keys of the first and last selected rows. They must stay mounted, or the selection is lost. */
   const selectionKeys = useRef<readonly number[]>([])
@@ -205,7 +205,7 @@ export function LogLines(props: LogLinesProps) {
         else if (event.deltaY > 0 && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
       onPointerDown={(event) => {
-        // The container is only the target when the user grabs its scrollbar, which pauses following.
+        // An event on the container itself means that the user grabbed the scrollbar, which pauses follow mode.
         isUserScrolling.current = event.target === event.currentTarget
         if (isUserScrolling.current) onAtEnd(false)
       }}
@@ -228,7 +228,7 @@ export function LogLines(props: LogLinesProps) {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
-          // Set an inline style only if there is a gap. Chromium shares computed styles between rows without one.
+          // Set an inline style only if there is a gap, because inline styles stop Chromium from sharing computed styles.
           const gap = item.start - (items[position - 1]?.end ?? 0)
           return (
             <div

@@ -1,4 +1,4 @@
-// The log viewer for a task, service, stack or node, with following, search, filters and download.
+// The log viewer for a task, service, stack or node, with follow mode, search, filters and download.
 import { Button } from '@mantine/core'
 import { useDebouncedCallback, useHotkeys, useLocalStorage } from '@mantine/hooks'
 import { IconArrowDown } from '@tabler/icons-react'
@@ -341,7 +341,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               }
               onAtEnd={(atEnd) => {
                 if (!atEnd) setFollowing(false)
-                // Do not resume following at the end of a selected time range.
+                // Do not resume follow mode at the end of a selected time range.
                 else if (span === null && stream.state !== 'ended') follow(true)
               }}
             />

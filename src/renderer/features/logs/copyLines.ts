@@ -17,7 +17,7 @@ export function getClipboardText(
     const row = index === from ? first : index === to ? last : null
     const parts = row === null ? cells(index) : selectedCells(selection, row, cells(index))
     const line = parts.filter((part) => part !== '').join(' ')
-    // A selection may end before the first character of a row
+    // Skip a row if the selection touches it but includes none of its text.
     if (row === null || line !== '') lines.push(line)
   }
   return lines.join('\n')

@@ -56,7 +56,7 @@ export function getErrorSignature(line: DisplayLine): string | null {
   if (!isErrorOrWarning(line)) return null
   const cached = signatureCache.get(line)
   if (cached !== undefined) return cached
-  // Bypasses the field cache, which would be too large for 200,000 lines.
+  // Parse without the field cache, which would use too much memory with 200,000 lines.
   const fields = parse(line)
   const signature =
     fields === null || fields.message === null ? line.text : `${fields.message}\n${fields.cause ?? ''}`

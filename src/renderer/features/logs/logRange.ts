@@ -4,7 +4,7 @@ export interface LogRange {
   readonly tail: LogQuery['tail']
   /** A duration before now, an ISO timestamp, or null for no time limit. */
   readonly since: string | null
-  /** Set for a history search. The nodes return only lines that contain one of these strings, and following is off. */
+  /** Set for a history search. The nodes return only lines that contain one of these strings, and follow mode is off. */
   readonly search?: { readonly holds: readonly string[]; readonly matchCase: boolean }
 }
 

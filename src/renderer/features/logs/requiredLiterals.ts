@@ -5,7 +5,7 @@ import type { LogSearch } from './searchHits.ts'
 /** With more literals, filtering on the node is slower than downloading the lines. */
 const MAX_LITERALS = 20
 
-/** Returns strings of which every matching line contains at least one. Empty if there are no such strings. */
+/** Every line that matches the search contains at least one of the returned strings. Empty if none can be derived. */
 export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): readonly string[] {
   if (!isRegex) return usableOrNull([toSearchableLiteral(text, matchCase)]) ?? []
   const pattern = new RegExpParser().parsePattern(text, 0, text.length)

@@ -75,6 +75,6 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       if (frame !== null) cancelAnimationFrame(frame)
     }
   }, [buffer, paused])
-  // Keys restart with each buffer, so lines from the previous buffer must not be returned.
+  // Never return lines from the previous buffer, because the new buffer reuses their keys.
   return snapshot.buffer === buffer ? snapshot : EMPTY
 }

@@ -32,7 +32,7 @@ export function useLineSearch(
 ): LineSearchState {
   const query = useMemo(() => ({ text, isRegex, matchCase }), [text, isRegex, matchCase])
   const patternError = useMemo(() => findPatternError(query), [query])
-  // Keys restart with each buffer, so each buffer needs a new search.
+  // Create a new search for each buffer, because line keys are unique only within a buffer.
   const search = useMemo(() => ({ buffer, lines: new LineSearch(startSearcher) }), [buffer]).lines
   useEffect(() => () => search.close(), [search])
   useEffect(() => {

@@ -67,7 +67,7 @@ export function MetricsPane(props: MetricsPaneProps) {
       />
     )
   }
-  // Tasks that exit within a second are never measured.
+  // Check for exits too, because tasks that exit within a second produce no metrics.
   if (!hasValues(visibleHistory) && visibleHistory.exits.list.length === 0) {
     return (
       <EmptyState title="Nothing recorded yet">
@@ -200,7 +200,7 @@ function Charts({
               {...chart}
               ticks={ticks}
               marks={marks}
-              // All charts have the same markers, so only the first makes them tab stops.
+              // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
               hasMarkStops={index === 0}
               // Recent restarts come from Swarm, so they are known even if Swarmdeck was not running.
               gaps={chart.id === 'restarts' ? none : gaps}

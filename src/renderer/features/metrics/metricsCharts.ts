@@ -89,7 +89,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           note: `cores ${note}`,
           ...cpu,
           format: cores,
-          // The note already gives the unit.
+          // Omit the unit from the axis labels, because the chart's note already shows it.
           scaleText: (value) => String(Number((value / 100).toPrecision(3))),
           round: (highest) => roundAxisMax(highest / 100) * 100,
           bounds: withBounds ? boundsOf(cpuLimit, cpuReserved, cores) : [],

@@ -9,7 +9,7 @@ type Rebalance = Extract<ActionInput, { readonly kind: 'cluster.rebalance' }>
 
 export interface RebalanceDialogProps {
   readonly connectionId: string
-  /** Its `services` are offered as checkboxes, all selected by default. */
+  /** The action's `services` are offered as checkboxes, all selected by default. */
   readonly action: Rebalance
   readonly onTitle: (title: string) => void
   readonly onClose: () => void

@@ -12,7 +12,7 @@ export interface MachineFact {
 
 /** Warn if the free share of the disk is below this ratio. Docker fails unpredictably on a full disk. */
 const LOW_DISK_RATIO = 0.1
-/** Warn at this clock skew, because more can cause problems with certificates and Raft. */
+/** Warn at this clock skew, because a larger skew can cause problems with certificates and Raft. */
 const MAX_CLOCK_SKEW_MS = 2000
 
 /** @param now milliseconds since the epoch */

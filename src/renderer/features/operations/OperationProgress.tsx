@@ -1,4 +1,4 @@
-// An operation's progress bar. It is segmented up to a total of 12, and continuous above that.
+// An operation's progress bar. It has one segment per item for up to 12 items, and is continuous otherwise.
 import type { Operation } from '../../../shared/model/operation.ts'
 import { formatCount } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'

@@ -75,7 +75,7 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
 interface StripItemProps {
   readonly operation: Operation
   readonly now: number
-  /** Open and Undo appear only while collapsed, because the expanded list has them too. */
+  /** True if the tray is collapsed. The Open and Undo buttons appear only then, because the expanded list has its own. */
   readonly isCollapsed: boolean
   /** Expands the list, which shows the error details. */
   readonly onOpen: () => void

@@ -19,7 +19,7 @@ export function getRetryAction({ action, target, state }: Operation): ActionInpu
       return {
         kind: 'node.remove',
         node: target.id ?? action.node,
-        // The node may have been demoted since. Keep its original role in case the retry is interrupted too.
+        // Pass on the node's original role, because the first attempt may already have demoted the node.
         ...(action.was === undefined ? {} : { was: action.was }),
       }
     case 'swarm.backup':

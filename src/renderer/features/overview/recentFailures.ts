@@ -3,7 +3,7 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface Failure {
   readonly event: SwarmEvent
-  /** The service or node has recovered. */
+  /** True if the service or node has recovered. */
   readonly isResolved: boolean
 }
 

@@ -16,7 +16,7 @@ const isOneReplica = ({ causes }: SinglePoint): boolean => causes.every(({ kind 
 /** The number of service names that fit on one line. */
 const MAX_NAMES = 5
 
-/** @param isExpanded gives every service its own row */
+/** @param isExpanded if true, every service gets its own row */
 export function toSinglePointRows(
   points: readonly SinglePoint[],
   isExpanded: boolean,

@@ -148,7 +148,7 @@ type AddEntry = (entry: PaletteEntry, distance: number) => void
 interface SearchItem<T> extends Searchable {
   readonly value: T
   readonly label: string
-  /** Keywords such as `port 9093`. The matching one is shown if the name itself did not match. */
+  /** Keywords such as `port 9093`. If the query matches a keyword but not the name, the result shows that keyword. */
   readonly traits: readonly string[]
 }
 

@@ -21,7 +21,7 @@ export const create: Handler = {
   },
 }
 
-/** The body is the draft, so an error at `draft.name` is reported at `name`. */
+/** Removes the `draft.` prefix from an error's field name, because the REST body has no `draft` wrapper. */
 function toRestError(error: unknown): unknown {
   if (!(error instanceof AppError) || error.field === undefined) return error
   return atField(error, error.field.replace(/^(?:action\.)?draft\./, ''))

@@ -62,7 +62,7 @@ const deployBody = z.object({
 export const deploy: Handler = {
   query: connectionQuery,
   body: deployBody,
-  // The body includes the files of secrets and configs.
+  // The limit is high because the body includes the contents of secrets and configs.
   maxBodyBytes: 16 * MIB,
   async run(request) {
     const { client, signal } = request

@@ -36,7 +36,7 @@ const testBody = nfsShare.omit({ kind: true }).extend({
 
 const withServer = z.looseObject({ server: z.string() })
 
-/** `server` may be a full share address. Fields that are given separately take precedence over its options. */
+/** Splits `server` into fields if it is a full share address. Fields set in the body override the parsed values. */
 function splitAddress(kind: 'nfs' | 'cifs', body: unknown): unknown {
   const given = withServer.safeParse(body).data
   const parsed = given === undefined ? null : parseShareAddress(given.server)
@@ -100,7 +100,7 @@ export const testNfs: Handler = {
     .partial({ path: true })
     .extend({ export: testBody.shape.path.optional(), options: testBody.shape.extra }),
   async run(request) {
-    // Aliases of `path` and `extra`.
+    // `export` is an alias of `path`, and `options` is an alias of `extra`.
     const { export: path, options: extra, ...body } = request.body
     const given = {
       ...(path === undefined ? {} : { path }),

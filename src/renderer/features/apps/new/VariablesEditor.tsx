@@ -158,7 +158,7 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // Clear the value when switching to or from an existing secret, where the field holds a name.
+            // Clear the field when switching to or from an existing secret, because that option takes a name, not a value.
             onClick={() =>
               onChange({
                 ...variable,

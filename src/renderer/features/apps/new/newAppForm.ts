@@ -292,7 +292,7 @@ export interface FormSnapshot {
   readonly edits: Edits
   readonly errors: FieldErrors
   readonly name: string
-  /** Another service already has this name. */
+  /** True if another service already has the app's name. */
   readonly isTaken: boolean
   readonly proxy: ProxySettings | null
 }

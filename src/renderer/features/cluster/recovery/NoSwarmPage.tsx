@@ -217,7 +217,7 @@ export function readJoin(form: JoinForm): Validated<ActionInput> {
     availability: form.availability,
     ...(form.advertiseAddr.trim() === '' ? {} : { advertiseAddr: form.advertiseAddr }),
   }
-  // The schema accepts masked tokens, because operations store them that way, so reject them here.
+  // Reject masked tokens here. The schema has to accept them, because operations store tokens in masked form.
   if (form.joinToken.includes('…')) {
     return { errors: { joinToken: 'This token is masked. Paste the full token.' } }
   }

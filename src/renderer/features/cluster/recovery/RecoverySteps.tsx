@@ -67,7 +67,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       <ForceNewClusterForm
         connectionId={connection.id}
         control={control}
-        // The recovery page then explains what to do with the other nodes.
+        // Open the recovery page, which explains what to do with the other nodes.
         onAccepted={() => void navigate(address.recovery(connection.id))}
       />
     ))

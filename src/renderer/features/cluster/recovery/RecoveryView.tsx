@@ -146,5 +146,5 @@ function Managers({
   )
 }
 
-/** Some managers have no known node ID. */
+/** Includes the address, because some managers have no known node ID. */
 const keyOf = ({ nodeId, address }: ManagerDiagnosis): string => `${nodeId} ${address}`

@@ -3,7 +3,7 @@ import type { Connection, DiscoveredEndpoint } from '../../../../shared/model/co
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { hostOf } from './advertiseAddress.ts'
 
-/** Prefills the connection form with the same login and the manager's address. */
+/** Prefills the connection form with the same credentials and the manager's address. */
 export function suggestManagerConnection(
   { name, endpoint }: Connection,
   manager: Pick<ManagerDiagnosis, 'name' | 'address'>,

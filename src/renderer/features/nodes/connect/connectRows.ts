@@ -1,4 +1,4 @@
-// Builds the rows of the Connect nodes dialog and reads their login forms.
+// Builds the rows of the Connect nodes dialog and reads their credential forms.
 import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -24,7 +24,7 @@ export interface ConnectRow {
   readonly login: LoginChoice
 }
 
-/** The node responded, but the login failed. */
+/** Error codes for a node that responded but could not be logged in to. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -39,7 +39,7 @@ export const isReady = ({ state }: NodeLink): boolean => state.state === 'ready'
 export const isInProgress = ({ state }: NodeLink): boolean =>
   state.state === 'testing' || state.state === 'asking'
 
-/** @param loginError why the last submitted login was not saved */
+/** @param loginError why the last submitted credentials were not saved */
 export function toConnectRow(
   link: NodeLink,
   node: SwarmNode | undefined,
@@ -89,7 +89,7 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
   return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
 }
 
-/** Suggests the cluster connection's username with password authentication, since its credentials were rejected. */
+/** Defaults to the cluster's SSH username with password authentication, for nodes that rejected the cluster's credentials. */
 export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }

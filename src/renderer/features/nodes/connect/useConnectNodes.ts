@@ -23,7 +23,7 @@ import {
   type LoginChoice,
 } from './connectRows.ts'
 
-/** The key in `errors` for the shared login. */
+/** The key in `errors` for the shared credentials. */
 export const sharedPath = 'shared'
 
 export interface ConnectNodes {
@@ -64,7 +64,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   if (unlisted.length > 0)
     setListedNodeIds(new Set([...listedNodeIds, ...unlisted.map(({ nodeId }) => nodeId)]))
 
-  // Run one connection test for each node that is untested or needs input. Never retry a rejected login.
+  // Run one connection test for each node that is untested or needs input. Never retry rejected credentials.
   const testedIds = useRef(new Set<string>())
   useEffect(() => {
     for (const { nodeId, state } of links?.values() ?? []) {
