@@ -20,7 +20,7 @@ export interface StackRequests {
   readonly externalSecrets: readonly string[]
   readonly configs: readonly { readonly name: string; readonly body: Json }[]
   readonly externalConfigs: readonly string[]
-  /** Sent in file order. The CLI's order is random. */
+  /** Services are deployed in file order, whereas the Docker CLI deploys them in random order. */
   readonly services: readonly {
     /** `key` is the name in the file, and `name` is the name in Docker. */
     readonly key: string
@@ -44,7 +44,7 @@ export function stackRequests(file: ComposeFile, stack: string, apiVersion: stri
   })
 }
 
-/** The position is unknown here. The caller can find it from the path. */
+/** The result has no line or column. The caller can look them up from the key path. */
 const asComposeProblem = ({ path, message, hint }: ConvertProblem): ComposeProblem => ({
   path,
   message,

@@ -43,7 +43,7 @@ export class EngineConnection {
     endpoint: Endpoint
     secrets: EndpointSecrets
     deps: LinkDeps
-    /** The connection worked in an earlier run of Swarmdeck, so a failure may only mean that Docker is starting. */
+    /** True if the connection worked in an earlier run of Swarmdeck. A failure may then mean Docker is starting. */
     connectedBefore?: boolean
   }) {
     this.#endpoint = options.endpoint
@@ -221,7 +221,7 @@ export class EngineConnection {
   }
 
   #reportStep(step: string): void {
-    // Only an ongoing reconnect keeps its state. A manual retry reports `connecting`, so callers wait for it.
+    // Automatic retries stay in `reconnecting`. A manual retry reports `connecting`, so that callers wait for it.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
       this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
     else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })

@@ -27,7 +27,7 @@ const RESUME_SILENCE_MS = 2_000
 /**
  * @param onBeat called with each round-trip time
  * @param onDead called at most once; no callback follows it
- * @param options.onResume each resume triggers an extra ping
+ * @param options.onResume subscribes to wake and network events, each of which triggers an extra ping
  * @returns a function that stops the heartbeat
  */
 export function startHeartbeat(

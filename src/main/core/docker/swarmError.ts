@@ -24,7 +24,7 @@ export function toSwarmError(error: unknown, about: string): AppError {
   const extras = { cause: error, ...(appError.details === undefined ? {} : { details: appError.details }) }
   switch (appError.code) {
     case 'engine.notFound':
-      // A list returns 404 only if the object in its filter does not exist.
+      // A list request returns 404 only if its filter names an object that does not exist.
       return new AppError(
         appError.code,
         about === 'the tasks' ? 'The service or node no longer exists.' : `There is no ${about}.`,

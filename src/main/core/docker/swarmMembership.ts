@@ -50,9 +50,9 @@ export interface SwarmMembership {
   readonly nodeId: string | null
   readonly nodeAddress: string
   readonly manager: boolean
-  /** Known to managers only. */
+  /** Only managers report the swarm ID. */
   readonly swarmId: string | null
-  /** Only managers report these. */
+  /** Only managers report the swarm labels. */
   readonly swarmLabels: Readonly<Record<string, string>>
   /** Docker's reason for the `pending` or `error` state, with tokens and keys redacted. */
   readonly error: string

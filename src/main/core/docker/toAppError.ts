@@ -85,7 +85,7 @@ const connectionLostCodes: ReadonlySet<string> = new Set([
   'ERR_STREAM_PREMATURE_CLOSE',
 ])
 
-/** `docker system dial-stdio` exited after it reached Docker, so the request may still have taken effect. */
+/** Whether `docker system dial-stdio` exited after reaching Docker. If so, the request may have taken effect. */
 const isInterruptedDial = (error: Error): boolean =>
   error instanceof CommandEnded && ((error.exitCode ?? 0) === 0 || /error while copy/i.test(error.stderr))
 

@@ -26,7 +26,7 @@ export interface GitDeps {
   readonly env: Readonly<Record<string, string | undefined>>
   /** Returns the saved `USER:TOKEN` for a Git server such as `https://github.com`, or null. */
   readonly gitLogin?: (origin: string) => string | null
-  /** For the API of a Git server; see `AppDeps.fetch`. */
+  /** Sends requests to the Git server's API; see `AppDeps.fetch`. */
   readonly fetch?: typeof fetch
 }
 

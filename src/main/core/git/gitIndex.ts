@@ -13,10 +13,10 @@ export interface GitIndex {
   readonly textLinks: ReadonlyMap<string, string>
 }
 
-/** For a folder that is not a checkout. */
+/** The empty index, used for folders that are not Git checkouts. */
 export const NO_GIT_INDEX: GitIndex = { executables: null, textLinks: new Map() }
 
-/** @param git runs in `root` */
+/** @param git runs a Git command in the `root` folder */
 export async function readGitIndex(
   root: string,
   git: (args: readonly string[], options: { readonly fullOutput: true }) => Promise<string>,

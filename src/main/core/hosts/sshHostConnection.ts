@@ -28,7 +28,7 @@ const MAX_LONG_RUNNING_SCRIPTS = 1
 const MAX_DIAL_STDIO_SESSIONS = 3
 /** The shorter idle timeout that applies after a long-running script exits. */
 const SHORT_IDLE_TIMEOUT_MS = 60_000
-/** Lower limits for when the cluster connection shares this SSH connection and uses the other sessions. */
+/** Reduced session limits, used if this SSH connection also carries the cluster's Docker API traffic. */
 const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
 /** Terminals use script slots but must leave this many free. */
 const RESERVED_SCRIPT_SLOTS = 2

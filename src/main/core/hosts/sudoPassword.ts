@@ -32,7 +32,7 @@ interface Rejection {
   readonly until: number
 }
 
-/** Remembers across logins which passwords sudo rejected. Stores only keyed hashes, never the passwords. */
+/** Remembers the passwords that sudo rejected, even after a reconnect. Stores only keyed hashes of them. */
 export class RejectedPasswords {
   readonly #key = randomBytes(32)
   readonly #rejections = new Map<string, Rejection>()

@@ -22,7 +22,7 @@ const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/
 
 /** Null for `latest`, `stable`, dates such as `20240101`, and commits. @param path the repository, such as `library/postgres` */
 function parseVersion(tag: string, path = ''): Version | null {
-  // PostGIS tags hold the PostgreSQL version and then their own, as in `16-3.4`.
+  // A PostGIS tag such as `16-3.4` is the PostgreSQL version followed by the PostGIS version.
   const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null
   const [, prefix = '', text = '', variant = ''] =
     postgis ?? /^(v?)(\d{1,4}(?:\.\d{1,6}){0,3})(-[\w.-]+)?$/i.exec(tag) ?? []
@@ -75,7 +75,7 @@ export const newestWithin = (
 ): string =>
   findNewerVersions(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
 
-/** Comparable tags only, newest first. */
+/** Returns the newer tags that have the same format as `tag`, newest first. */
 function findNewerVersions(
   tag: string,
   tags: readonly string[],

@@ -7,9 +7,9 @@ import { abortable } from '../../../shared/rpc/flowControl.ts'
 import { shuttingDown } from './runningWork.ts'
 
 export interface ShutdownSignals {
-  /** Running work is being canceled. Queries and streams still work, so that a window can show the progress. */
+  /** Aborts when shutdown starts. Queries and streams still work, so that the UI can show the progress. */
   readonly started: AbortSignal
-  /** The connections and the database are about to close. */
+  /** Aborts just before the connections and the database are closed. */
   readonly finished: AbortSignal
 }
 

@@ -115,7 +115,7 @@ async function connectToNodes(
   return engines
 }
 
-/** Finds services whose log driver prevents reading. @param isEmpty no lines were read, so also check the default driver */
+/** Finds services whose log driver prevents reading. @param isEmpty true if no lines were read; the default driver is then checked too */
 async function findUnreadable(
   engine: Engine,
   context: LogContext,

@@ -3,7 +3,7 @@
 import { toSortKey, type Line } from './lineReader.ts'
 
 export interface TimedSource {
-  /** A sort key. No line is older than this. */
+  /** The start time as a sort key. No line in this log is older. */
   readonly from: string
   open(): AsyncIterable<readonly Line[]>
 }

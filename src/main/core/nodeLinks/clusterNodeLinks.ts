@@ -303,7 +303,7 @@ export class ClusterNodeLinks {
     await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))))
   }
 
-  /** Tests and saves a custom route. Missing secrets are copied from a matching login in an existing route. */
+  /** Tests and saves a custom route. Missing secrets are copied from a saved route for the same account. */
   async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     const { endpoint, ...typed } = splitEndpoint(given)

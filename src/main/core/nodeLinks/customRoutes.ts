@@ -50,7 +50,7 @@ export class CustomRoutes {
   }
 }
 
-/** Fills in omitted secrets from the same login in one of the saved routes. */
+/** Fills in omitted secrets from a saved route that uses the same SSH account. */
 export function fillMissingSecrets(
   endpoint: Endpoint,
   given: EndpointSecrets,

@@ -72,7 +72,7 @@ export interface NodeLinks {
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void
   /** Saves a custom endpoint if it reaches the right node. Its secrets are stored like a cluster connection's. */
   set(connectionId: string, nodeId: string, endpoint: Endpoint, signal: AbortSignal): Promise<NodeLink>
-  /** Like `set`, for an SSH login. Tries the address directly, then through the current manager. */
+  /** Like `set`, but takes an SSH host and account. Tries a direct route, then one through the current manager. */
   setLogin(connectionId: string, nodeId: string, login: SshHop, signal: AbortSignal): Promise<NodeLink>
   clear(connectionId: string, nodeId: string): Promise<NodeLink>
   /** Saves the endpoint used during setup, so that a new cluster's node connections work immediately. */

@@ -62,7 +62,7 @@ export class NodeRoutes {
     return routes
   }
 
-  /** Returns the routes for a node's custom SSH login. */
+  /** Returns the routes to a node that has custom SSH credentials. */
   async withLogin(login: SshHop, secret: string | null): Promise<readonly RouteCandidate[]> {
     return getRoutesForLogin(login, secret, {
       ...(await this.#connection()),

@@ -22,13 +22,13 @@ const noResponseCodes: readonly ErrorCode[] = [
   'docker.unreachable',
 ]
 const noResponseFailures: ReadonlySet<ErrorCode> = new Set(noResponseCodes)
-/** The node was not found on this route, but another route may work. */
+/** Errors that mean this route did not reach the node, although another route may. */
 const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...noResponseCodes,
   'ssh.hostKeyChanged',
   'nodeLink.otherMachine',
 ])
-/** Authentication failed, but other credentials may work. */
+/** Authentication errors, after which other credentials may still work. */
 const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',

@@ -70,7 +70,7 @@ function getRoutesByAddress(node: NodeToReach, connection: ConnectionRoute): rea
   return [...withoutManager, ...withoutManager.map((way) => throughManager(way, connection))]
 }
 
-/** Returns the routes for a node's custom login: first direct, then through the current manager. */
+/** Returns the routes to a node with custom SSH credentials: first direct, then through the current manager. */
 export function getRoutesForLogin(
   login: SshHop,
   secret: string | null,
@@ -112,7 +112,7 @@ function getManagerJumps({ endpoint, secrets, jumps, fallbackManager }: Connecti
   }
 }
 
-/** Lists the logins to try: each configured key file, on both the connection's port and port 22. */
+/** Lists the SSH settings to try: each configured key file, on both the connection's port and port 22. */
 function getLoginVariants(endpoint: SshEndpoint, keyFiles: readonly string[]): readonly SshHop[] {
   const login = hopOf(endpoint)
   const keys = endpoint.auth.kind === 'auto' ? keyFiles : []

@@ -59,7 +59,7 @@ export async function runInstead(command, args, { onStart, ...options } = {}) {
 /** On Linux, npm runs scripts through an intermediate shell, which outlives npm. */
 const isShell = (pid) => /^([^\0]*\/)?(ba|da)?sh\0-c\0/.test(readProc(pid, 'cmdline') ?? '')
 
-/** Null on systems without /proc. */
+/** Returns the parent process ID, or null on systems without /proc. */
 const parentOf = (pid) => /^PPid:\s*(\d+)$/m.exec(readProc(pid, 'status') ?? '')?.[1] ?? null
 
 function readProc(pid, name) {

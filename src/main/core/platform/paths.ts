@@ -19,6 +19,6 @@ export const relativePosixPath = (from: string, to: string, platform = process.p
 /** Whether `path` is `folder` or is below it. Does not resolve symbolic links. */
 export function isInsideFolder(folder: string, path: string, platform = process.platform): boolean {
   const relative = relativePosixPath(folder, path, platform)
-  // The relative path to another drive is absolute.
+  // On Windows, `relative` returns an absolute path if the two paths are on different drives.
   return relative.split('/')[0] !== '..' && !pathModule(platform).isAbsolute(relative)
 }

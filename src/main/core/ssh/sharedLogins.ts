@@ -1,4 +1,4 @@
-// Prompts the user only once per login. Other connections that need the same login reuse the session.
+// Shares an SSH session between connections with the same credentials, so that the user is prompted only once.
 import { AppError } from '../../../shared/errors.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { RouteHop } from './sshRoute.ts'
@@ -14,7 +14,7 @@ const sharedSessions = new Map<string, SshSession>()
 const pendingPrompts = new Map<string, Promise<Outcome>>()
 
 interface LoginRequest {
-  /** The hops up to and including this login. */
+  /** The hops up to and including the host to log in to. */
   readonly way: readonly RouteHop[]
   /** The password or passphrase of each hop, or null if unknown. */
   readonly secrets: ReadonlyArray<string | null>

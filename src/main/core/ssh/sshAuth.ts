@@ -34,11 +34,11 @@ export interface Login {
 export interface SystemSshFallback {
   /** `user@host` as the user entered it. */
   readonly name: string
-  /** Descriptions for error messages. */
+  /** Descriptions of the credentials, for error messages. */
   readonly proofs: readonly string[]
   readonly settings: SshSettings
   readonly ask: PromptUser | null
-  /** True if prompts are allowed, because they can only be the second factor after key authentication. */
+  /** Enables prompts. True only if any prompt must be a second factor that follows key authentication. */
   readonly asksNext: boolean
 }
 

@@ -125,7 +125,7 @@ async function readExpanded(path: string, deps: SshConfigDeps, depth: number): P
   let section = 'Host *'
   for (const line of text.split('\n')) {
     if (/^\s*(Host|Match)[\s=]/i.test(line)) section = line.trim()
-    // ssh-config would run nslookup for these.
+    // Skip Canonical* options, because the ssh-config package would run nslookup to evaluate them.
     if (/^\s*canonical/i.test(line)) continue
     const include = /^\s*Include\s*[\s=]\s*(.+?)\s*$/i.exec(line)?.[1]
     if (include === undefined) lines.push(line)

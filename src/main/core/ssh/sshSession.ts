@@ -74,7 +74,7 @@ export class SshSession {
     return true
   }
 
-  /** @param isSilent the peer is not responding, so no disconnect message is sent */
+  /** @param isSilent true if the peer is not responding, in which case no disconnect message is sent */
   release(isSilent = false): void {
     this.#refCount -= 1
     if (this.#refCount > 0) return

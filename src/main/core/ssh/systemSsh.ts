@@ -191,7 +191,7 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   return {
     // OpenSSH before 8.4 uses SSH_ASKPASS only if DISPLAY is set.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
-    // ssh prefixes the prompt with the login, for example `(me@target) Code: `.
+    // ssh prefixes the prompt with the user and host, for example `(me@target) Code: `.
     pattern: new RegExp(`${mark}<(?:\\([^)]*\\) )?([^]*?)>${mark}`),
     answer: (text) => writeFile(pipe, `${text}\n`),
   }

@@ -86,7 +86,7 @@ export class ClusterFeed {
   #preview: ClusterState | null = null
   /** False if the published problem predates the last reconnect or `reread`. */
   #isProblemCurrent = false
-  /** The engine has been a manager, so a "not a manager" error may only mean a restart. */
+  /** True if the engine was a manager earlier. A "not a manager" error may then mean Docker is restarting. */
   #wasManager: boolean
   readonly #restartMs: number
   readonly #earlierExits: NonNullable<FeedOptions['exitsOf']>
@@ -360,7 +360,7 @@ export class ClusterFeed {
     this.#preview = null
   }
 
-  /** Syncs, follows changes and starts over after every failure, until the connection closes. */
+  /** Syncs, watches for changes and starts over after every failure, until the connection closes. */
   async #run(signal: AbortSignal): Promise<void> {
     let failures = 0
     let shortRounds = 0

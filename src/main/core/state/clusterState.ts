@@ -46,7 +46,7 @@ export interface ClusterState {
 
 /**
  * Last backup time by service id, for services with data on a node's local disk. With several volumes, the
- * least recently backed-up one counts. Null if some data has no backup. Excluded services are omitted.
+ * oldest of their latest backups is used. Null if some data has no backup. Excluded services are omitted.
  */
 export type ServiceBackups = ReadonlyMap<string, string | null>
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { describeExpiredCertificate } from './expiredCertificate.ts'
 
-/** Engine 20.10. */
+/** An error message from Docker Engine 20.10. */
 const dockerError =
   'error while loading TLS certificate in /var/lib/docker/swarm/certificates/swarm-node.crt: certificate (1 - kp6xzlc8to3p6joma5ro2g4xo) not valid after Wed, 01 Apr 2026 00:00:00 UTC, and it is currently Mon, 21 Dec 2026 08:08:12 UTC: x509: certificate has expired or is not yet valid: '
 

@@ -38,11 +38,11 @@ export class OpenCluster {
   constructor(
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
-      /** Whether the manager in use advertises an address that it no longer has. */
+      /** Returns an address that the current manager advertises but no longer has, or null. */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
     deps: LinkDeps,
-    /** Whether the connection reached a swarm before Swarmdeck started. */
+    /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
   ) {

@@ -41,10 +41,10 @@ export interface SwarmConnectionDeps {
 export const failoverTiming = {
   /** A manager that responded this recently may only be restarting, so failover waits. */
   restartGraceMs: 4_000,
-  /** The delay between two searches. Doubles up to `maxSearchDelayMs`. */
+  /** The delay between searches for a fallback manager. Doubles up to `maxSearchDelayMs`. */
   searchDelayMs: 5_000,
   maxSearchDelayMs: 60_000,
-  /** How often the saved manager is checked once it responds again. */
+  /** The interval between health checks of the saved manager, after it reconnects and before failback. */
   checkIntervalMs: 2_000,
   /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
   stableMs: 15_000,
@@ -267,7 +267,7 @@ export class SwarmConnection {
   #onOther(link: ManagerConnection, state: LinkState): void {
     if (this.#fallback?.link !== link) return
     if (state.state === 'connected') return this.#publish()
-    // The fallback is lost too. Return to the saved manager or search for another.
+    // The fallback manager is unreachable too. Return to the saved manager or search for another.
     this.#dropFallback()
       ?.close()
       .catch(() => {})

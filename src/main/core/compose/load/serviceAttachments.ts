@@ -67,7 +67,7 @@ export function portsOf(
   })
 }
 
-/** The CLI sends an unset mode and protocol as empty, and Docker applies the defaults. */
+/** If the mode or protocol is unset, the Docker CLI sends an empty string and Docker applies the default. */
 function longPort(reader: ValueReader, tree: Tree, path: Path): ComposePort {
   return {
     mode: textOf(at(tree, 'mode')) ?? '',

@@ -377,7 +377,7 @@ function commandOf({ reader, tree, path }: ReadContext): readonly string[] | und
   return undefined
 }
 
-/** A list keeps its order. A mapping is sorted. */
+/** Hosts written as a YAML list keep their order. Hosts written as a mapping are sorted. */
 function hostsOf(tree: Tree | undefined): readonly string[] | undefined {
   if (tree?.kind !== 'map') return textsOf(tree)
   return entriesOf(tree)

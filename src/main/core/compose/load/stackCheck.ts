@@ -5,7 +5,7 @@ import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './valueReader.ts'
 import { at, entriesOf, placeOf, type Tree } from './tree.ts'
 
-/** Uses the merged file if loading succeeded, and falls back to the individual trees. */
+/** Summarizes the merged stack file or, if loading failed, the YAML tree of each source file. */
 export function buildStackCheck(
   loaded: LoadedFiles,
   file: ComposeFile | null,

@@ -26,7 +26,7 @@ export class Variables {
     return Object.hasOwn(this.#given, name) ? this.#given[name] : this.#fromFile.get(name)
   }
 
-  /** Ignores `.env`. A name that only `.env` defines is not recorded as referenced. */
+  /** Looks up a variable without using `.env`. Variables defined only in `.env` are not marked as referenced. */
   readonly lookupGiven: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#given, name)
     if (isGiven || !this.#fromFile.has(name)) this.#referenced.add(name)
@@ -61,7 +61,7 @@ export class Variables {
   }
 }
 
-/** Parses `.env` as Compose does. In references, explicitly set variables override earlier lines. */
+/** Parses `.env` as Compose does. When expanding `$VAR`, explicitly set variables override earlier lines. */
 export function readEnvFile(
   source: SourceText,
   given: Readonly<Record<string, string>>,

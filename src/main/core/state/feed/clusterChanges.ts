@@ -89,7 +89,7 @@ export function mergeChanges(older: ClusterChange, newer: ClusterChange): Cluste
   }
 }
 
-/** Limits a stream item to about 20 ms of work. */
+/** Caps the size of a streamed change, so that processing it takes about 20 ms at most. */
 const MAX_OBJECTS_PER_CHANGE = 2_000
 
 /** Splits a large change into its first chunk and the rest. Only the last chunk is marked as synced. */

@@ -109,7 +109,7 @@ export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: 
 
 interface EventSink {
   poller: ClusterPoller | null
-  /** An event arrived before the first sync finished. */
+  /** True if an event arrived before the first sync finished. */
   hasEarlyEvents: boolean
 }
 

@@ -123,7 +123,7 @@ const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
 /** Whether a scale-down removed this slot. False if its node is down, because Docker then replaces the task. */
 const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
-/** Whether a global service should run on the node of these tasks. */
+/** Whether a global service should still run on the node that these tasks were assigned to. */
 function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boolean {
   if (tasks.some(({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending'))
     return true

@@ -13,7 +13,7 @@ import { meshCause, meshRemedy, findNodesWithoutMesh } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
 import { describeExpiry, describePressure, type ResourcePressure } from './resourcePressure.ts'
 
-/** `ongoing`: intentional or still within its grace period. It does not affect the overall health. */
+/** Severity `ongoing` marks a condition that is intentional or in its grace period. Overall health ignores it. */
 interface Finding extends Omit<HealthReason, 'severity'> {
   readonly severity: HealthReason['severity'] | 'ongoing'
 }
@@ -277,7 +277,7 @@ function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
 
 /**
  * @param isReplaced whether the host has rejoined as a new node
- * @param probe the result of probing a lost node, such as that SSH responds but Docker is not running
+ * @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running"
  */
 function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure | undefined): Finding[] {
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname

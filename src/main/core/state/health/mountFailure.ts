@@ -1,4 +1,4 @@
-// Explains why a mount failed. Docker passes on the kernel's error as an errno message at the end of its own.
+// Explains why a mount failed. Docker appends the kernel's errno message to its own error message.
 import type { MountOutcome } from '../../../../shared/model/share.ts'
 import { maskMountError } from '../../../../shared/storage/volumeOptions.ts'
 

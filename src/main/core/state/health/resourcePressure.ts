@@ -26,7 +26,7 @@ export interface ResourcePressure {
   readonly left: number
   /** For a lost node: what still responds, such as SSH but not Docker. */
   readonly probeResult?: string
-  /** For a lost node: Docker is running there, but is not in a swarm. */
+  /** True if an unreachable node is running Docker but is no longer in a swarm. */
   readonly hasLeft?: boolean
   /** The disk usage by category, once known. `fullInMs` is set if the disk will be full within a day. */
   readonly disk?: { readonly parts: NodeDisk['parts']; readonly fullInMs: number | null }

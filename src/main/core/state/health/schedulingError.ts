@@ -2,7 +2,7 @@
 import type { Service } from '../../../../shared/model/service.ts'
 
 interface Obstacle {
-  /** How many nodes it rules out. Null if Docker gives no count. */
+  /** The number of nodes that this obstacle rules out. Null if Docker gives no count. */
   readonly nodes: number | null
   /** The message if this is the only obstacle. */
   readonly alone: string

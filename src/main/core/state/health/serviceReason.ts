@@ -107,8 +107,8 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
 }
 
 /**
- * Failed tasks, newest first, of slots in which no task is running or has completed since. With the restart
- * condition `any`, a completed task also counts as failed.
+ * Returns failed tasks, newest first, skipping slots that have since recovered (a task is running or has
+ * completed). With the restart condition `any`, a completed task also counts as failed.
  */
 export function findUnresolvedFailures(
   tasks: readonly Task[],

@@ -1,4 +1,4 @@
-// Health findings about mounted shares. There is one for each server, because all of its shares usually fail together.
+// Reports problems with mounted shares, one finding per file server, because its shares usually fail together.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/share.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'

@@ -10,7 +10,7 @@ import { hungShareRemedy, listNames } from './shareFindings.ts'
 export type NodeShare = Omit<MountedShare, 'nodeId'>
 
 interface Mount extends Pick<NodeShare, 'address' | 'server' | 'volumes' | 'readOnly'> {
-  /** The volume's folder on the node's own disk. The share is mounted at `_data` in it. */
+  /** The volume's folder on the node's local disk. The share is mounted on its `_data` subfolder. */
   readonly folder: string
   /** Null if the share does not use TCP. */
   readonly endpoint: { readonly host: string; readonly port: number } | null

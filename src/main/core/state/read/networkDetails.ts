@@ -13,7 +13,7 @@ import { attachedService, parseNetworkDetails } from '../records/networkDetailsR
 
 export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
-/** A node that takes longer is listed under `unread`. */
+/** Nodes that do not respond within this time are listed in the result's `unread` field. */
 const NODE_TIMEOUT_MS = 8_000
 
 /** The raw Docker object, by id or name. GET /networks/{id}?verbose=true. Errors: `engine.notFound`. */

@@ -92,7 +92,7 @@ const CLOCK_TOLERANCE_SECONDS = 5
 /** @param readAt the local time at which Docker reported `systemTime`, in milliseconds */
 function secondsAhead(systemTime: string, readAt: number): number {
   const ahead = (Date.parse(systemTime) - readAt) / 1000
-  // Round to steps, so that the value is stable between polls.
+  // Round to a multiple of the tolerance, so that the value is stable between polls.
   return Number.isNaN(ahead) || Math.abs(ahead) < CLOCK_TOLERANCE_SECONDS
     ? 0
     : Math.round(ahead / CLOCK_TOLERANCE_SECONDS) * CLOCK_TOLERANCE_SECONDS

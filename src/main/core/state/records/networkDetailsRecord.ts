@@ -67,7 +67,7 @@ const attachedRecord = z.object({
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),
 })
 
-/** Returns the service if it is attached by id or name. Ingress includes services that publish through it. */
+/** Returns the service if it uses the network. Publishing a routing mesh port counts as using `ingress`. */
 export function attachedService(
   network: { readonly id: string; readonly name: string },
   raw: unknown,

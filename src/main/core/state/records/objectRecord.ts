@@ -60,7 +60,7 @@ export interface ObjectUse {
   /** The id of the secret or config. */
   readonly id: string
   readonly user: ObjectUser
-  /** The reference is in the spec that a rollback would restore. */
+  /** True if the reference is in the previous spec, which a rollback would restore. */
   readonly isPreviousSpec: boolean
 }
 

@@ -31,7 +31,7 @@ const replicatedJob = z.object({
   TotalCompletions: numberOrZero.nullish(),
 })
 
-/** Durations are in nanoseconds. 0 means the image's value, or else Docker's default. */
+/** Durations are in nanoseconds. If a value is 0, Docker uses the image's setting or its own default. */
 const healthCheck = z.object({
   Test: list(z.string()),
   Interval: numberOrZero,
@@ -72,7 +72,7 @@ const serviceRecord = z.object({
       .nullish(),
     Mode: z
       .object({
-        // Defaults to 1, not 0.
+        // A missing replica count means 1, not 0.
         Replicated: z.object({ Replicas: z.number().nullish() }).nullish(),
         Global: z.object({}).nullish(),
         ReplicatedJob: replicatedJob.nullish(),
