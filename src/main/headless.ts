@@ -79,7 +79,7 @@ async function main(): Promise<void> {
       `Swarmdeck is ready at ${showToken ? address : `${host.address}, with the token in ${tokenFile}`}`,
     )
     const localHost = { user, env, platform, name: guessExternalAddress() }
-    // Only in a terminal: scripts expect exactly one line of output.
+    // Print the port forwarding hint only in a terminal, because scripts expect exactly one line of output.
     const forward =
       isLoopback(listen) && process.stdout.isTTY ? forwardCommand(new URL(host.address), localHost) : null
     if (forward !== null) console.log(`To open it on your own computer, run this there first:\n  ${forward}`)

@@ -67,7 +67,7 @@ export async function scrape(
       }
     }),
   )
-  // Limit the clusters whose resource usage is read, because each node needs an open connection.
+  // Read resource usage for a limited number of clusters, because it needs an open connection to every node.
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )

@@ -174,7 +174,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   }
 }
 
-/** Drops the task count and pace, which the headline already shows. */
+/** Removes the task count and update speed from the first consequence, because the preview headline shows them. */
 const withoutPace = ([tasks, ...others]: readonly Consequence[]): Consequence[] =>
   tasks === undefined ? [] : [tasks.detail === '' ? tasks : consequence(tasks.tone, tasks.detail), ...others]
 

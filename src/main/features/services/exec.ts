@@ -48,7 +48,7 @@ const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[
     : []),
 ]
 
-/** Works without a running task, too, so that a rule can be created for a stopped service. */
+/** The preview does not require a running task, so an automation rule can be created for a stopped service. */
 function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   const { name } = context.service
   const running = runningTargets(context)

@@ -104,7 +104,7 @@ function assertHasTasksToRun(service: Service): void {
   if (count !== 0) return
   if (isRunOnce(service)) {
     if (hasJobLabel(service)) return
-    // Without a label, this may be a server that someone stopped on purpose.
+    // Without a job label, this may be a long-running service that someone scaled to 0 on purpose.
     throw new AppError(
       'operation.failed',
       `${name} has 0 replicas and is not labeled as a job, so the rule did not start it.`,

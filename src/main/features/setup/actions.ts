@@ -4,7 +4,7 @@ import { defineAction } from '../../core/actions/defineAction.ts'
 import type { SetupTools } from './setupTools.ts'
 
 const addMachines = defineAction<'swarm.addMachines', SetupTools>({
-  // The connection's server may not have Docker yet. The run installs it.
+  // The connected server may not have Docker yet, because this action installs it.
   needsEngine: false,
   preview: async ({ setup, without }, { tools }) => {
     const { name, isNew, machines, steps } = tools.setup(setup).preview(without)

@@ -37,7 +37,7 @@ export function restoreCredentials(
   }
   for (const machine of choices.machines) {
     const nodeId = context?.nodeIds[machine.id]
-    // The node's login may have been changed since the setup.
+    // The node's connection settings may have changed since the setup.
     if (nodeId !== undefined && isSameLogin(machine, nodeId))
       secrets.copy(owners.node(connectionId, nodeId), owners.setup(id, machine.id))
   }

@@ -9,7 +9,7 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 export interface SplitChoices {
   /** Every password and passphrase is null. */
   readonly choices: SetupChoices
-  /** The extracted secrets. A null `machineId` means the shared login. */
+  /** The extracted secrets. A null `machineId` means the credentials shared by the servers. */
   readonly secrets: ReadonlyArray<{
     readonly machineId: string | null
     readonly hop: number
@@ -17,7 +17,7 @@ export interface SplitChoices {
   }>
 }
 
-/** Wraps the shared login in an endpoint with a placeholder host, so that its hops are numbered as usual. */
+/** Wraps the shared SSH settings in an endpoint with a placeholder host, so their secrets are indexed by SSH hop. */
 const sharedEndpoint = (choices: SetupChoices): Endpoint =>
   machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
 
@@ -47,7 +47,7 @@ export function splitChoices(given: SetupChoices): SplitChoices {
   }
 }
 
-/** Also deletes the secrets of servers and logins that were removed or changed. */
+/** Also deletes the secrets of servers and accounts that were removed or changed. */
 export async function saveSecrets(
   secrets: Secrets,
   id: string,
@@ -75,7 +75,7 @@ export async function saveSecrets(
   for (const each of given) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
 }
 
-/** If `machineId` is null, the secret applies to every server that uses the shared login. */
+/** If `machineId` is null, the secret applies to every server that uses the shared credentials. */
 export async function saveSecret(
   secrets: Secrets,
   id: string,
@@ -90,7 +90,7 @@ export async function saveSecret(
   await secrets.save(owners.setup(id, machineId), hop, secret)
 }
 
-/** A server's own secrets take precedence over those of the shared login. */
+/** A server's own secrets take precedence over the shared credentials. */
 export function secretsOf(
   secrets: Secrets,
   id: string,

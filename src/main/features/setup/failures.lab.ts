@@ -1,4 +1,4 @@
-// Setup on real servers during power loss, network outages, closed ports and a Swarmdeck exit, and undo afterward.
+// Tests setup and undo on real servers, with power loss, network outages, closed ports and Swarmdeck exiting.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'

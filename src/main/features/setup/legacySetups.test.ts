@@ -25,7 +25,7 @@ beforeEach(async () => {
 const idOf = (name: string): string => setups.find((each) => each.name === name)?.id ?? expect.fail()
 const statesOf = (...names: readonly string[]): string[] => names.map((name) => machines.machine(name).state)
 
-/** Recreates the swarm as that release left it, including its optional sample service. */
+/** Recreates the swarm as the earlier release left it, including its optional sample service. */
 function seedSwarm(id: string, ...names: readonly string[]): void {
   const { scene: spec } = setupTable(app.store.database, () => {}).read(id)
   const [first = ''] = names

@@ -29,7 +29,7 @@ export class MachineHosts {
     this.#isBusy = isBusy
   }
 
-  /** Reconnects if the login, secret or address has changed. */
+  /** Reconnects if the account, secret or address has changed. */
   host(machineId: string): Host {
     this.#resetIdleTimer()
     const route = this.#routeTo(machineId)

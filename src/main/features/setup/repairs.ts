@@ -1,7 +1,7 @@
 // Turns check findings into fixes that the setup can apply before servers join.
 import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
 
-/** Remedies are usually alternatives, so only the first is offered. Blocked ports need all of their remedies. */
+/** A finding's remedies are usually alternatives, so only the first is offered. For blocked ports, all are needed. */
 const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
   const runnable = remedies.filter((remedy) => remedy.runnable)

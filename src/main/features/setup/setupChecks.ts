@@ -77,7 +77,7 @@ export class SetupChecks {
     return codes.includes('ssh.secretNeeded') || codes.includes('ssh.passphraseNeeded')
   }
 
-  /** If the server belongs to a saved cluster, names that cluster and removes the offer to leave it. */
+  /** If the server is in a saved cluster, adds the cluster's name to the finding and removes the fix that leaves the swarm. */
   #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
@@ -97,7 +97,7 @@ export class SetupChecks {
     return { ...check, findings: check.findings.map((each) => (each === found ? named : each)) }
   }
 
-  /** Lists servers whose password was never entered or whose login prompted for a secret. */
+  /** Lists servers whose password was never entered or that asked for a password or passphrase. */
   #secretsMissing(): string[] {
     const prompted = this.checker.localChecks.filter(({ machineId }) => this.lacksSecret(machineId))
     const notProvided = machinesWithoutSecret(

@@ -29,7 +29,7 @@ export const runSpec = z.object({
   mtu: z.number().int().nullable().default(null),
   /** Null until the swarm has been created or read. */
   swarmId: z.string().nullable(),
-  /** Node IDs of the swarm's managers. A server that knows any of them belongs to the swarm. */
+  /** Node IDs of the swarm's managers. A server is in the swarm if it lists any of them as a manager. */
   managers: z.array(z.string()),
   /** The manager addresses (`host:port`) that servers were told to join. */
   doors: z.array(z.string()).default([]),
@@ -59,7 +59,7 @@ const currentDocument = z.object({
 })
 export type SetupDocument = z.infer<typeof currentDocument>
 
-/** Earlier releases stored this instead of `begun` and `ended`. */
+/** The run state that earlier releases stored instead of `begun` and `ended`. */
 const legacyRun = z.object({
   state: z.enum(['running', 'stopped', 'undoing', 'undone', 'done']),
   steps: z.array(

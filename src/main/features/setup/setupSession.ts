@@ -163,7 +163,7 @@ export class SetupSession {
     }
   }
 
-  /** Servers that cannot be removed from the draft. Empty during an undo, so that a dead server can be dropped. */
+  /** Returns the joined servers, which must stay in the draft. Empty during an undo, so a dead server can be removed. */
   #joinedMachines(): ReadonlyMap<string, string> {
     const { scene: spec, begun, isUndoing } = this.state.document
     if (isUndoing) return new Map()

@@ -1,4 +1,5 @@
-// The `setups` table stores one JSON document per row. Other processes may change it, so every read queries it.
+// The `setups` table stores one JSON document per row. Every read queries the database, because other
+// processes may change the rows.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'

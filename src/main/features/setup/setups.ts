@@ -54,7 +54,7 @@ export class Setups {
     return this.session(empty.id).setup
   }
 
-  /** New servers usually have the same login as existing ones, so the connection's login is the default. */
+  /** Uses the connection's SSH account as the default, because new servers usually have the same account. */
   async #withLoginOf({ id, endpoint }: Connection, document: SetupDocument): Promise<SetupDocument> {
     if (endpoint.kind !== 'ssh') return document
     const { user, port, auth, jump } = endpoint

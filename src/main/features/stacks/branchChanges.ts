@@ -134,7 +134,7 @@ export function isDeployStuck(
     ({ id, crashLoop, overdue }) =>
       crashLoop !== null ||
       (overdue > 0 && nowMs - Date.parse(revision.at) >= UNSCHEDULED_GRACE_MS) ||
-      // With start-first, the old task keeps running, so no replica is overdue.
+      // With start-first, the old task keeps the replica count full, so also look for new tasks that stay pending.
       tasksOf(id).some(
         ({ phase, error, createdAt }) =>
           phase === 'pending' && error !== null && nowMs - Date.parse(createdAt) >= UNSCHEDULED_GRACE_MS,

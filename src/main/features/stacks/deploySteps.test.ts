@@ -184,7 +184,7 @@ it('sends stored credentials unless the service keeps its own', async () => {
   }
   expect(sent('web')).toEqual([undefined, 'spec'])
   expect(sent('mail')).toEqual(['known here', null])
-  // Later plans use this to detect changed credentials.
+  // Later plans use the recorded credentials to detect a change.
   expect(logins).toEqual([['id-mail', 'known here']])
 })
 

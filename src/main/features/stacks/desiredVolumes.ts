@@ -12,7 +12,7 @@ export interface DesiredVolume {
   readonly services: readonly string[]
   /** The driver (under `driver`) and its options, with passwords masked. Null for an external volume. */
   readonly asked: Options | null
-  /** A fingerprint for comparing the passwords that `asked` masks. */
+  /** A fingerprint of the passwords, so that they can be compared although they are masked in `asked`. */
   readonly passwordMark: string
 }
 

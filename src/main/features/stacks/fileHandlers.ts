@@ -26,7 +26,7 @@ export function stackFileHandlers(
   }
 }
 
-/** Replaces possible secrets with `${NAME}` so they stay in the main process, unless the renderer sent them. */
+/** Replaces possible secrets with `${NAME}` to hide them from the renderer. Values that the renderer sent are kept. */
 const redactEnv = (all: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
   Object.fromEntries(
     Object.entries(all).map(([name, value]) => [

@@ -17,7 +17,7 @@ export interface SourceWithInheritedVariables {
   readonly lost: LostVariables | null
 }
 
-/** `revision` is null if the revision itself was deleted, so even the names are unknown. */
+/** `revision` is null if the revision itself was deleted, so even the variable names are unknown. */
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 

@@ -72,7 +72,7 @@ export async function inspectNodes(
         }),
       )
     } catch {
-      // The plan reports this node as not checked. The Volumes page shows the reason.
+      // Ignore the error. The plan reports this node as not checked, and the Volumes page shows the reason.
     }
   })
   // A node that hangs must not block the plan.

@@ -44,7 +44,7 @@ export interface PendingPlan {
   readonly secretFiles: readonly string[]
   /** The networks to create. */
   readonly networks: StackRequests['networks']
-  /** Networks that seemed to exist at planning time. Docker still lists a removed network for a few seconds. */
+  /** Networks that Docker listed at planning time. They may be gone, since a removed network stays listed for a few seconds. */
   readonly listedNetworks: StackRequests['networks']
   readonly objects: readonly DesiredObject[]
   readonly services: readonly DesiredService[]

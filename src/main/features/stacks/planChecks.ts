@@ -251,7 +251,7 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
   ]
 }
 
-/** Reports swarm-cronjob labels that have no effect because swarm-cronjob is not running or in the stack. */
+/** Reports swarm-cronjob labels that have no effect because swarm-cronjob is neither running nor part of this stack. */
 export function findCronjobLabels(
   wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
   { services }: Pick<ClusterState, 'services'>,

@@ -66,7 +66,7 @@ export async function readNewestFiles(
   const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
   const { git } = document.source
   if (git === undefined) {
-    // This is the stack's first deploy from Git, so keep only its variables.
+    // This is the stack's first deploy from Git, so carry over only the previous revision's variables.
     const { source } = await readRepository(location, deps, signal)
     return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
   }
@@ -101,7 +101,7 @@ export async function renameChangedObjects(
     const names = plan.findings.flatMap(({ newName }) => newName ?? [])
     return names.reduce((files, name) => renameFileObject(files, name) ?? files, source)
   } catch (error) {
-    // The real plan reports these errors later.
+    // Ignore invalid files here, because planning the deploy reports the same errors later.
     if (error instanceof AppError && error.code === 'compose.invalid') return source
     throw error
   }

@@ -12,9 +12,9 @@ export interface PlanRevisionOptions {
   readonly stack: string
   /** The revision's ID. */
   readonly revision: string
-  /** By default, removes services that later revisions added, unless that would remove other services too. */
+  /** By default, pruning is enabled only if it would remove nothing but services that later revisions added. */
   readonly prune?: boolean | undefined
-  /** Defaults to the setting of that revision's deploy. */
+  /** Defaults to the setting that the target revision was deployed with. */
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
 }
 
@@ -74,7 +74,7 @@ export async function planRevision(
   )
   if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
     return { kept: targetRevision, held: pendingPlan }
-  // Pruning would remove a service that no later revision added, so leave that choice to the user.
+  // Pruning would also remove a service that did not come from a later revision, so plan again without pruning.
   context.stacks.plans.drop(pendingPlan.plan.id)
   return { kept: targetRevision, held: await createPlan(false) }
 }

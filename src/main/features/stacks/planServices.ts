@@ -151,7 +151,7 @@ export interface PlannedService {
 /**
  * Lists the changed fields of a service, and works out whether its tasks restart.
  * @param deployed the field digests of the last deploy
- * @param renewsLogin update the service for its registry credentials, even if nothing else changed
+ * @param renewsLogin if true, updates the service's registry credentials, even if nothing else changed
  * @param resends whether to redeploy an unchanged service, for example to rerun a job; see `getRedeployEffect`
  */
 export function planService(

@@ -60,7 +60,7 @@ export function planVolumes(context: VolumePlanContext): Planned {
   }
 }
 
-/** Warns if a service with local volumes can run on several nodes. For a global service, that is intended. */
+/** Warns if a service with local volumes can run on several nodes. Global services are exempt. */
 function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: VolumePlanContext): PlanFinding[] {
   const { name, spec } = service
   const [mode = 'Replicated'] = Object.keys(recordOf(spec['Mode']))

@@ -108,7 +108,7 @@ export async function recordDeploy(
   }
 }
 
-/** Ignores when the commit was fetched, unless the last deploy was a rollback. */
+/** Compares `source` with the last deploy's source. The Git fetch time is ignored, unless that deploy was a rollback. */
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)
   const [newest] = sources

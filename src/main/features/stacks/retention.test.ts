@@ -154,7 +154,7 @@ describe('revisions', () => {
       profiles: [],
     }
     expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
-    // `kept` is rebuilt from the revision's secret files, so the submitted list is not stored.
+    // The submitted `kept` list is not stored, because it is rebuilt from the revision's secret files.
     expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
   })
 })

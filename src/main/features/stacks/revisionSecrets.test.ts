@@ -1,4 +1,4 @@
-// Follows files through plan and revision, to check that no secret reaches the database and that rollbacks work.
+// Plans and deploys stack files to check that no secret reaches the database and that rollbacks work.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -37,7 +37,7 @@ export interface RevisionTable {
   /** Assigns the next revision number. */
   add(swarmId: string, input: NewRevision): StackRevision
   /**
-   * Imports a revision from another Swarmdeck instance with the same ID. It is renumbered if the stack has history.
+   * Imports a revision from another Swarmdeck instance, keeping its ID. It is renumbered if the stack has history.
    * @returns the IDs of pruned revisions, or null if nothing was added because the stack has a newer revision
    */
   adopt(swarmId: string, input: StoredRevision): string[] | null

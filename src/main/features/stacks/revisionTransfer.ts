@@ -19,7 +19,7 @@ export const exportRevision = (
 })
 
 /**
- * Appends the revisions that are newer than their stack's history, and returns how many were added. Existing
+ * Appends the revisions that are newer than their stack's latest revision, and returns how many were added. Existing
  * revisions never change. Errors: `input.invalid`, `store.failed`.
  * @param incoming oldest first
  */

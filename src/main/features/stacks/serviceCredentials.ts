@@ -25,7 +25,7 @@ export function keepsCredentials(
   return !wasAccepted && current.registry === desired.registry && current.path === desired.path
 }
 
-/** Selects the spec whose credentials a service reuses if none are sent. */
+/** Selects the spec (current or previous) from which Docker takes registry credentials if an update sends none. */
 export const getCredentialSource = (
   { spec, imageBefore = '' }: LiveService,
   image: string,

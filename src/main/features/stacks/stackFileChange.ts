@@ -286,7 +286,7 @@ function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAM
 /** Order matters in these lists, so they are replaced as a whole. */
 const orderedListKeys: ReadonlySet<string> = new Set(['command', 'entrypoint', 'test'])
 
-/** For lists of `KEY=value` strings. */
+/** Applies the difference between `previous` and `next` to a list of `KEY=value` strings. */
 function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void {
   for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
     const [before, after] = [valueOf(previous, key), valueOf(next, key)]

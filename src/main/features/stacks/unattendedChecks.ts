@@ -16,7 +16,7 @@ const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =
   'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
 
-/** `stack.blocked`, with the reason in `details.reason`. */
+/** Creates a `stack.blocked` error with the reason in `details.reason`. */
 export const deployBlockedError = (
   stack: string,
   reason: HoldReason,
@@ -49,7 +49,7 @@ export function checkUnattendedPlan(
     // Ignore a failed lookup for an unchanged image without a digest, which may exist only on the nodes.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
-      // Unlike `stack.blocked`, this code makes the rule try again.
+      // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
       throw new AppError(
         'image.unresolved',
         `The newest commit of ${plan.stack} is held back: the image of ${name} could not be looked up (${lookupError.replace(/\.$/, '')}).`,

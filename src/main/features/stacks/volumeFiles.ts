@@ -1,4 +1,4 @@
-// If a volume replaces a bind-mounted folder, the folder's files are copied into it when it is created.
+// If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
 import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding, PlanItem, StackFile, StackSource } from '../../../shared/model/stack.ts'

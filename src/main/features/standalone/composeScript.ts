@@ -6,7 +6,7 @@ import { isComposeV1, type ComposeCli } from './findCompose.ts'
 import { temporaryConfigLines } from './temporaryCredentials.ts'
 import { mountsFile, keepListFile, type ProjectBundle } from './projectBundle.ts'
 
-/** Sets `$d` to the project's private folder. It must be stable, because relative mounts point into it. */
+/** Sets `$d` to the project's private folder. The path must not change, because relative mounts point into it. */
 export const projectFolderLine = (project: string): string =>
   `d="\${XDG_DATA_HOME:-$HOME/.local/share}/swarmdeck/projects/"${shellQuote(project)}`
 
@@ -80,7 +80,7 @@ export function describeFileChanges(kept: readonly string[], removed: readonly s
 
 const setupLines = (cli: ComposeCli, project: string): string[] => [cli.preamble, projectFolderLine(project)]
 
-/** @param withCredentials the script then expects a Docker config with registry credentials on stdin */
+/** @param withCredentials if true, the script expects a Docker config with registry credentials on stdin */
 export function upScript(
   cli: ComposeCli,
   name: string,
@@ -124,7 +124,7 @@ export function downScript(
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // Variables from the `up` are not saved, so skip the files if they are invalid without them.
+    // Variables from `compose up` are not saved, so use the Compose files only if they are valid without variables.
     `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',

@@ -10,7 +10,7 @@ export interface ComposeCli {
   readonly shell: Shell
   readonly command: 'docker compose' | 'docker-compose'
   readonly version: string
-  /** The user has no access to Docker, so commands run as root. */
+  /** True if commands must run as root because the user has no access to Docker. */
   readonly asRoot: boolean
   /** The first line of every script that runs Compose. */
   readonly preamble: string

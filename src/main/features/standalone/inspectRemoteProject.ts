@@ -14,7 +14,7 @@ export interface RemoteProjectState {
   readonly unset: readonly string[]
 }
 
-/** Reads only names. No variable value leaves the host. */
+/** Reads only file and variable names. No variable value leaves the host. */
 export async function inspectRemoteProject(
   { shell, asRoot, preamble }: Pick<ComposeCli, 'shell' | 'asRoot' | 'preamble'>,
   name: string,

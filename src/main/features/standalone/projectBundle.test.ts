@@ -61,7 +61,7 @@ it('sends read-only mounts despite .dockerignore, and skips other ignored files'
   )
   const mounts = ['./data/:/data', './data/seed:/seed:ro,z', './html:/html:ro', './html/uploads:/up']
   const yaml = mounting(...mounts, './app.sqlite:/app.sqlite', '.:/all', '/srv:/srv')
-  // Loading the folder would include data/CURRENT like this.
+  // Include data/CURRENT in the source, as importing the folder would.
   const input = source({ 'compose.yaml': yaml, 'data/CURRENT': 'x', 'data/new': 'by hand' }, ['compose.yaml'])
   expect((await listSentFiles(input, dir)).sort()).toEqual([
     '.dockerignore',

@@ -34,7 +34,7 @@ export interface ProjectBundle {
   readonly profiles: readonly string[]
   /** Images to pull, including the base images of builds in the folder. */
   readonly images: readonly string[]
-  /** Dockerfile paths relative to the project folder, which may not exist. `.` means inline or external. */
+  /** Dockerfile paths relative to the project folder, which may not exist. `.` marks an inline or external Dockerfile. */
   readonly dockerfiles: readonly string[]
   readonly files: number
   readonly bytes: number

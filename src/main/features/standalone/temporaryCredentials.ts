@@ -88,7 +88,7 @@ function mergeCredentials(hostConfig: string, logins: readonly RegistryAuthConfi
   for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
     const auth = Buffer.from(`${username}:${password}`).toString('base64')
     auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
-    // If a helper is configured, Docker ignores `auths` unless the registry's helper name is empty. Compose v1
+    // With a credential helper, Docker ignores `auths` unless the registry's helper name is empty. Compose v1
     // fails to build with an empty name, so set it only if there is a helper to override.
     if (config['credsStore'] || credHelpers[serveraddress]) credHelpers[serveraddress] = ''
   }

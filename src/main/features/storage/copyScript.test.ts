@@ -98,7 +98,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(await copy()).toMatchObject({ code: 'input.invalid', field: 'options' })
   })
 
-  // BusyBox runs its own sync, whatever the PATH says.
+  // Skipped for BusyBox, which uses its built-in sync instead of the fake sync on the PATH.
   it.skipIf(program !== 'sh').each(['echo PRECIOUS >data.db', 'rm data.db', 'rmdir empty'])(
     'fails if the copy differs after "%s"',
     async (damage) => {

@@ -7,7 +7,7 @@ const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as c
 /** `check` is a dry run. `verify` copies and compares checksums. `copy` skips the comparison, for a source that is still in use. */
 export type CopyMode = 'check' | 'copy' | 'verify'
 
-/** Takes the old volume’s folder, the new one’s, a unique file name, and the mode. */
+/** Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`. */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
   // The same export looks like two file systems if it is mounted by another server name or with other options, and
@@ -35,7 +35,7 @@ const script = [
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
   // An unmatched glob expands to itself.
   '  [ -e "$each" ] || [ -L "$each" ] || continue',
-  // Many file systems have their own lost+found, which is not a conflict if the source's is empty.
+  // Many file systems have their own lost+found, which is not a conflict if that folder is empty in the source.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
   `  exit ${exitCodes.taken}`,

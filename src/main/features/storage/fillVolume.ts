@@ -12,7 +12,7 @@ import { createVolume, type VolumeSpec } from './volumeApi.ts'
 
 export interface FillVolumeOptions {
   readonly volume: VolumeSpec
-  /** The service's image. As on a first start, Docker initializes the volume with its content at `target`. */
+  /** The service's image. Docker initializes the volume with the files that the image has at `target`. */
   readonly image: string
   readonly target: string
   readonly owner: { readonly uid: number; readonly gid: number }
@@ -52,7 +52,7 @@ export async function fillVolume(
     throw toAppError(error, about)
   } finally {
     await removeContainer(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {
-      // The leftover container is reported if someone later tries to remove the volume.
+      // Ignore a failed cleanup. The leftover container is reported if someone later tries to remove the volume.
     })
   }
 }

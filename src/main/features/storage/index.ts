@@ -61,7 +61,7 @@ export function createStorageFeature(
     publish: (id, shares) => clusters.setShares(id, shares),
     log: deps.log,
   })
-  // The results are not stored, so each process that shows a cluster's health runs its own checks.
+  // Share check results are not stored, so each process that shows a cluster's health runs its own checks.
   if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,

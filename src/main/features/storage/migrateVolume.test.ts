@@ -322,7 +322,7 @@ describe('a migration with a copy', () => {
     copy = { Status: 'exited', ExitCode: 1 }
     const paths = (): string[] => fake.requests.map(({ path }) => path)
     const result = runMigration(migration)
-    // The plan reads the containers once; the rest are polls.
+    // The first request for containers comes from planning. Later requests show that the migration is polling.
     await eventually(() =>
       expect(paths().filter((path) => path === '/containers/json').length).toBeGreaterThan(2),
     )

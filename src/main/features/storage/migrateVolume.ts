@@ -176,7 +176,7 @@ async function waitForExit(
   }
 }
 
-/** Verifies that a service that was migrated while stopped starts with the new volume. */
+/** Verifies that a service starts with the new volume after being stopped for the migration. */
 const checkServiceStep = ({ id, name }: StoppedService): Step => ({
   title: `Check ${name}`,
   async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {

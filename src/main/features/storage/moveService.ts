@@ -69,7 +69,7 @@ export function moveServiceStep(
           result?.detail ?? 'Swarmdeck stopped watching before it finished',
         )
       }
-      // Update the backup rules unless the service rolled back, because its spec now references the new volume.
+      // Point the backup rules at the new volume, unless the service was rolled back to the old volume.
       const changed =
         result?.state === 'rolledBack'
           ? []
@@ -116,7 +116,7 @@ async function updateRules(
     const engine = await tools.engine(signal)
     const users = (await readServiceMounts(engine, signal)).get(from) ?? []
     if (users.length === 0 || from !== to.name) return users.length > 0
-    // The name is the same, so only a task on another node uses the old volume.
+    // The old and new volumes have the same name, so the old volume is in use only if a task runs on another node.
     const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
     const names = { service: () => undefined, nodeName: () => undefined }
     const tasks = await readTasks(engine, filters, names, signal)

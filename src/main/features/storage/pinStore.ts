@@ -51,7 +51,7 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
       const found = read(connectionId, serviceId)
       if (found !== undefined) write(connectionId, serviceId, found.location, null)
     },
-    /** Pins of processes that have exited. */
+    /** Returns the pins left behind by Swarmdeck processes that have exited. */
     abandoned: (): Array<{ readonly connectionId: string; readonly pin: Pin }> =>
       withStoreErrors('read the pinned services', () =>
         database

@@ -1,5 +1,5 @@
-// Works out the driver and options of a volume to mount. If the action has none, the existing volume's are reused,
-// so that other nodes create the same volume and its password never reaches the renderer.
+// Determines the driver and options of a volume to mount. If the action specifies none, they are copied from the
+// existing volume, so other nodes create an identical volume and its password never reaches the renderer.
 import { z } from 'zod'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -33,7 +33,8 @@ export interface StoppedService {
 }
 
 /**
- * Scales the service to 0 and pins it in the same update, so it restarts on the nodes with its data whoever starts it.
+ * Scales the service to 0 and pins it to the nodes with its data in the same update. The service then returns
+ * to those nodes even if it is started outside Swarmdeck.
  * @param journal lets Swarmdeck restart the service after a crash
  */
 export function stopServiceStep(
@@ -63,7 +64,7 @@ export function stopServiceStep(
   }
 }
 
-/** Prevents crash recovery from restarting these services. Call the returned function to enable it again. */
+/** Prevents crash recovery from restarting these services. Call the returned function to reenable recovery. */
 export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
   for (const { id, name } of stops) {
     // Record 0 replicas first. Otherwise, shutdown would treat the removed entry as a restarted service.
@@ -173,8 +174,9 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
 }
 
 /**
- * Waits until a pinned service runs on its nodes, then removes the pin. If it does not start, the pin stays, because it would
- * start with an empty volume without it. Errors: `data.leftBehind` if it runs elsewhere, `operation.failed` if it does not start.
+ * Waits until a pinned service runs on its nodes, then removes the pin. If the service does not start, the pin
+ * stays, so that the service cannot start on another node with an empty volume.
+ * Errors: `data.leftBehind` if the service runs elsewhere, `operation.failed` if it does not start.
  */
 export async function* returnToNode(
   serviceId: string,

@@ -234,7 +234,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
   })
 
   it('reports why no node can mount a share, and leaves nothing behind', async () => {
-    // Nothing listens on port 2049 there, and this kernel has no NFS.
+    // Nothing listens on 127.0.0.1:2049, and the lab's kernel has no NFS support.
     const seen = await testShare('127.0.0.1')
     const last = seen.at(-1)
     expect(last).toMatchObject({ ended: true, leftBehind: [], error: null })

@@ -53,7 +53,7 @@ export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: Volum
 
 /**
  * Returns false if an identical volume already exists. Checks first, because Docker reports success for a taken
- * name even if the options differ. Errors: `object.name` if they do.
+ * name even if the options differ. Errors: `object.name` if the existing volume has different options.
  */
 export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
   const existing = await inspectVolume(engine, spec.name, signal)
@@ -164,7 +164,7 @@ export async function listVolumeContainers(
 
 /**
  * Returns false if the volume was already gone. Errors: `volume.inUse`, which names the containers.
- * @param removeStopped first remove the stopped task containers that use it, which also deletes their logs
+ * @param removeStopped if true, first removes the volume's stopped task containers, which also deletes their logs
  */
 export async function removeVolume(
   engine: Engine,
@@ -206,7 +206,7 @@ function inUseError(name: string, holders: readonly VolumeContainer[]): AppError
     'volume.inUse',
     `${name} cannot be removed: ${reason} (${names}${holders.length > 3 ? ', …' : ''}).`,
     {
-      // Even a copy left by an interrupted migration finishes on its own.
+      // Waiting is enough, because a copy container finishes even if its migration was interrupted.
       ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
       ...(isEnded ? { hint: 'Force the removal to also delete the stopped containers and their logs.' } : {}),
       details: { containers: holders.map((each) => each.name) },

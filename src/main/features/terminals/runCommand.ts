@@ -32,7 +32,7 @@ export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'w
 
 export type CommandEnd =
   | { readonly kind: 'exited'; readonly exitCode: number }
-  /** The output is incomplete. `exitCode` is null if Docker no longer knows the command. */
+  /** The connection dropped, so the output is incomplete. `exitCode` is null if Docker has no record of the exec. */
   | { readonly kind: 'disconnected'; readonly exitCode: number | null }
   | { readonly kind: 'timedOut' | 'canceled'; readonly isStopped: boolean }
 
@@ -41,7 +41,7 @@ interface StartedCommand extends CommandOptions {
   readonly mark: string
 }
 
-/** The outer shell keeps the marker variable readable even if the command changes its user or environment. */
+/** Adds an outer shell whose environment still identifies the command if the command changes its user or environment. */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
 

@@ -50,7 +50,7 @@ export class Session {
   #run: Run | null = null
   /** The token that the current shell must return in its handshake. */
   #mark = ''
-  /** If the image has no shell, the requested program is started directly. */
+  /** True if the image has no shell, in which case the requested program is started directly. */
   #hasNoShell = false
   /** Input typed before the shell was ready. */
   #pendingInput = ''

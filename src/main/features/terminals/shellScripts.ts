@@ -61,7 +61,7 @@ export const programScript = (info: ShellInfo): string =>
 export const busyScript = (info: ShellInfo): string =>
   `${requireShell(info)}; for f in /proc/[0-9]*/stat; do t=; read -r t 2>/dev/null <$f; set -- \${t##*) }; [ "$2" != ${info.pid} ] || { echo busy; exit; }; done`
 
-/** For connections that cannot resize the TTY directly. */
+/** Resizes the TTY with stty, for connections that cannot resize it directly. */
 export const sizeScript = ({ device }: ShellInfo, { cols, rows }: TerminalSize): string =>
   /^\/dev\/[\w/]+$/.test(device) ? `stty -F ${device} rows ${rows} cols ${cols}` : ':'
 

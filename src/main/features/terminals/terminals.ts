@@ -127,7 +127,7 @@ export class Terminals {
     return this.#get(id).session.program()
   }
 
-  /** Restarts in the same target, or in the task that replaced it. */
+  /** Restarts the shell on the same node or in the same task. If the task was replaced, uses its replacement. */
   async restart(
     id: string,
     options: Partial<Pick<TerminalOptions, 'shell' | 'user'>>,

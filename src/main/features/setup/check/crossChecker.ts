@@ -25,7 +25,7 @@ export interface CrossCheckerDeps {
   readonly probes: Probes
   readonly log: Log
   readonly host: (machineId: string) => Host
-  /** Reflects the current choices. */
+  /** Returns the servers, roles and addresses that the user has currently chosen. */
   readonly context: () => CheckContext
   /** Resolves to null if the setup creates a new swarm. */
   readonly readExistingSwarm: (signal: AbortSignal) => Promise<ExistingSwarm | null>
@@ -96,7 +96,7 @@ export class CrossChecker {
     }
   }
 
-  /** Probes again if roles or addresses changed. A change of address pools only reevaluates the known facts. */
+  /** Retests connectivity if roles or addresses changed. If only address pools changed, just recomputes findings. */
   refresh(checks: readonly MachineCheck[]): void {
     if (this.#probeKey === '') return
     if (this.#probeKey !== toProbeKey(this.#deps.context())) void this.start(checks, DEBOUNCE_MS)

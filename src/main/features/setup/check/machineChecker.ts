@@ -10,7 +10,7 @@ import { CrossChecker, type CrossCheckerDeps } from './crossChecker.ts'
 const MAX_CONCURRENT_CHECKS = 16
 
 export interface MachineCheckerDeps extends CrossCheckerDeps {
-  /** Forces a new login the next time the server is used. */
+  /** Forces a new connection the next time the server is used. */
   readonly resetConnection: (machineId: string) => void
 }
 
@@ -47,7 +47,7 @@ export class MachineChecker {
     return [...this.#results.values()]
   }
 
-  /** Results including the cross-server findings, followed by the existing nodes so that their names are known. */
+  /** Returns each server's results with its cross-server findings. Appends existing nodes to provide their names. */
   checks(machineIds: readonly string[]): MachineCheck[] {
     const members = this.#crossChecker.members.map(toMemberCheck)
     const names = new Map(

@@ -4,7 +4,7 @@ import type { Host } from '../../../core/hosts/host.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 
 export interface InspectionResult {
-  /** Null if the login failed. */
+  /** Null if Swarmdeck could not log in to the server. */
   readonly facts: MachineFacts | null
   readonly findings: readonly Finding[]
 }
@@ -26,7 +26,7 @@ export interface ComparisonContext {
 
 export interface Probes {
   /**
-   * Checks a server's login, system, Docker, swarm membership, clock, addresses, MTU, disk, memory, kernel and
+   * Checks a server's SSH access, system, Docker, swarm membership, clock, addresses, MTU, disk, memory, kernel and
    * firewall. Failures become findings, so it throws only if the signal aborts. `onStep` receives progress text.
    */
   machine(

@@ -8,7 +8,7 @@ import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 const TIMEOUT_MS = 60_000
 const neverAborted = new AbortController().signal
 
-/** A fake `date` that runs ahead by the seconds in /run/ahead, and can be set. */
+/** A fake `date` command whose clock is ahead by the number of seconds in /run/ahead. It supports setting the time. */
 const fakeDate = `#!/bin/sh
 ahead=$(cat /run/ahead)
 now=$(/bin/date +%s)

@@ -51,8 +51,8 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking
- * again. This applies only to a new, unused swarm, since turning autolock back on generates a new key.
+ * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking.
+ * This applies only to a new, unused swarm, since turning autolock back on generates a new unlock key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context

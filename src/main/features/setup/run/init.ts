@@ -50,7 +50,7 @@ export const init: StepHandler = {
         defaultAddrPool: pools,
         subnetSize: pools.length === 0 ? undefined : options.subnetSize,
         dataPathPort: options.dataPathPort,
-        // Turned on after all managers have joined. See autolock.ts.
+        // Autolock is turned on after all managers have joined. See autolock.ts.
         autolock: false,
         labels: { [setupLabel]: setupId },
       },

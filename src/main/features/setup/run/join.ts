@@ -65,7 +65,8 @@ export const join: StepHandler = {
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
-      // Read the join parameters first to confirm quorum, because a partially joined manager must not leave without it.
+      // Read the join parameters first, which fails if the swarm has no quorum. A partially joined manager must
+      // not leave the swarm while quorum is lost.
       const joinParams = await readJoinParams(context, machine, manager)
       const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)

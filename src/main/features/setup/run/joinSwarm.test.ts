@@ -108,7 +108,7 @@ describe('a manager that joins a swarm', () => {
 
   it.each([
     ['waits for a manager that someone else just added', ['m3'], 'manager' as const, [waitingText]],
-    // Managers from the same run were already awaited when they joined.
+    // The run has already waited for its own managers to finish joining.
     ['does not wait for workers or for managers from the same run', ['m3', 'm4'], 'worker' as const, []],
   ])('%s', async (_, names, role, expected) => {
     const { app, connectionId } = await startWithSwarm(env)

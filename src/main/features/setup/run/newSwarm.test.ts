@@ -44,7 +44,7 @@ describe('a new swarm', () => {
     expect(app.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual(
       names.map((name) => `${setup.connectionId} ${name}`),
     )
-    // Undo it the way the operations list does.
+    // Undo the setup by running the operation's undo action, as the operations list does.
     const undo = operation.undo ?? expect.fail()
     const undoOperation = await app.operations.run(setup.connectionId ?? '', undo, caller)
     const after = await waitForRun(app, undoOperation, id)

@@ -13,7 +13,7 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 1000
 
 /**
- * Applies only to the second manager of a new swarm. If the first manager still lists it as a manager, or finds
+ * Applies only to the second manager of a new swarm. If the first manager still lists the second, or finds
  * no leader within the election timeout, this calls POST /swarm/init with ForceNewCluster, which keeps all data.
  * @returns a suffix for the step's result, or an empty string if no recovery was needed
  */

@@ -22,7 +22,7 @@ export interface RunTools {
   readonly gossipMs: number
   /** The connection stays open between steps. */
   host(machineId: string): Host
-  /** Records that a fix was applied, and forces a new login so that group changes take effect. */
+  /** Records that a fix was applied, and forces a new connection so that group changes take effect. */
   markRepaired(repair: Repair): void
   /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
   connectedEngine(signal: AbortSignal): Promise<Engine>
@@ -50,7 +50,7 @@ export interface RunContext {
   readonly skippedIds: ReadonlySet<string>
   /** Removes a skipped server from the setup. */
   readonly drop: (machineId: string) => void
-  /** Whether Docker may be restarted on nodes that run tasks. True only until the setup has finished. */
+  /** Whether Docker may be restarted on nodes that run tasks. False once the setup has finished. */
   readonly mayStopTasks: boolean
   /** Aborts when the step times out. For a cancelable step, it also aborts when the user stops the run. */
   readonly signal: AbortSignal

@@ -36,7 +36,7 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
 
 /**
  * Docker creates a swarm first and applies its labels and settings shortly after. A power loss in between leaves
- * an empty, unlabeled, single-node swarm. Callers treat it as this run's if the run had started an init there.
+ * an empty, unlabeled, single-node swarm. Callers assume that this run created it if it sent the server an init.
  */
 export async function isPartiallyCreated(
   engine: Engine,

@@ -35,7 +35,7 @@ export interface TemplateDefinition {
   /** Hides an unverified template from the list. Deployed stacks and `test:templates` can still use it. */
   readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
-  /** Replaces the `firstVisit` note for stacks that anyone can access because of a form value or an old template. */
+  /** Replaces the `firstVisit` note if a form value or an old template version leaves the app open to anyone. */
   readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
   /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */

@@ -40,7 +40,7 @@ export interface Template {
   readonly entry: TemplateEntry
   /** A hash of the template's content, used to detect updates. */
   readonly digest: string
-  /** Left out of the list of templates. */
+  /** If true, the template is omitted from the list of templates. */
   readonly isHidden?: boolean
   /** Returns the first-login instructions for a deployed stack, which may differ from `entry.firstVisit`. */
   readonly firstVisitOf?: (origin: Origin) => FirstVisit

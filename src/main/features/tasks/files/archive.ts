@@ -28,7 +28,7 @@ export interface PathStat {
   readonly bytes: number
 }
 
-/** HEAD /containers/{id}/archive, following links. Errors: `engine.notFound`, also for tmpfs and /proc. */
+/** HEAD /containers/{id}/archive, resolving symlinks. Errors: `engine.notFound`, also for tmpfs and /proc. */
 export async function statPath(
   container: TaskContainer,
   path: string,
@@ -129,7 +129,7 @@ export async function listArchive(
 const MAX_RESOLVED_LINKS = 200
 const LINK_CONCURRENCY = 5
 
-/** Checks which links point to a folder, because the archive does not include that. */
+/** Checks which symlinks point to a folder, because the archive does not give the type of a symlink's target. */
 async function resolveLinks(
   container: TaskContainer,
   folder: string,

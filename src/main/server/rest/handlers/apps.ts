@@ -148,7 +148,7 @@ async function buildAndDeploy(
     subject: found.subject.slice(0, 500),
     type: found.plan.type,
     dockerfile: editedDockerfile ?? found.plan.dockerfile,
-    // Save the Dockerfile only if it was customized. Otherwise it is regenerated for each version.
+    // Store the Dockerfile only if it was customized. Otherwise it is regenerated for each version.
     keepsDockerfile: [editedDockerfile, version, build, start].some((each) => each !== undefined),
     port: found.plan.port,
     ...camelCaseKeys(rest),

@@ -145,7 +145,7 @@ async function readTrigger(
   current?: AutomationRule['when'],
 ): Promise<AutomationRule['when'] | undefined> {
   const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
-  // For compatibility, a new rule may combine the first three triggers. `alert` wins, then `commits`.
+  // For compatibility, a new rule may combine `alert`, `commits` and `schedule`, in that order of precedence.
   if (second !== undefined && (current !== undefined || 'load' in body))
     throw invalid(second, `Specify either ${first} or ${second}, not both.`)
   if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }

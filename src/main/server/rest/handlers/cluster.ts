@@ -69,7 +69,7 @@ export const rotateJoinToken: Handler = {
   },
 }
 
-/** The contract validates the values. */
+/** The query values are validated later, by the contract's input schema. */
 const eventsQuery = connectionQuery
   .extend({ name: z.string(), since: z.string(), limit: z.string().transform(Number) })
   .partial()

@@ -33,7 +33,7 @@ const expandEndpoint = (body: Json): Json =>
   'endpoint' in body ? { ...body, endpoint: splitAddresses(body['endpoint']) } : body
 
 /**
- * A script cannot confirm a fingerprint later, so the key is checked before the connection is saved. An unreachable
+ * A script cannot confirm a fingerprint later, so the host key is checked before the connection is saved. An unreachable
  * host is still saved, because its key is checked on every connect.
  */
 async function verifyHostKey(request: RestRequest, draft: ConnectionDraft): Promise<void> {

@@ -124,7 +124,7 @@ function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): 
   )
 }
 
-/** Reports an invalid value at the field that the request used. */
+/** Points a validation error at the field that supplied the value: `text`, `base64` or `generate`. */
 function toRestError(body: Json, error: unknown): unknown {
   if (!(error instanceof AppError) || error.field === undefined) return error
   const field = body['base64'] !== undefined ? 'base64' : body['generate'] !== undefined ? 'generate' : 'text'

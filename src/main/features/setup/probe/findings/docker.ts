@@ -29,7 +29,7 @@ function liveRestoreFinding(inspection: Inspection): Finding {
   const { facts, snap, liveRestoreInFile } = inspection.reading
   if (facts.docker.liveRestore !== true) return passed('liveRestore', 'live-restore is off')
   const remedy = { id: 'liveRestore.off', label: 'Turn live-restore off' }
-  // Set it to `false` instead of removing it, because a reload ignores missing keys.
+  // Set live-restore to `false` instead of removing it, because a reload ignores missing keys.
   const change = `python3 -c 'import re; t = open("${daemonConfigPath}").read(); open("${daemonConfigPath}", "w").write(re.sub(r"(\\"live-restore\\"\\s*:\\s*)true", r"\\1false", t))'`
   return blocking('liveRestore', 'live-restore is on', 'This setting is incompatible with swarm mode.', [
     liveRestoreInFile && facts.tools.includes('python3')

@@ -1,4 +1,4 @@
-// Inspects a server over a single login and reports one finding per topic.
+// Inspects a server over a single connection and reports one finding per topic.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
@@ -41,7 +41,7 @@ export async function inspectMachine(
   }
 }
 
-/** Runs the script again as root if sudo needs a password and it is known. Throws shell errors. */
+/** Runs the inspection script, then reruns it as root if sudo needs a password and one was given. Throws shell errors. */
 export async function readMachine(
   shell: Shell,
   now: () => number,
