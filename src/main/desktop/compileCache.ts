@@ -25,6 +25,6 @@ export function startCompileCache({ folder, entryFile, platform, env }: CompileC
     if (!existsSync(buildFolder)) rmSync(folder, { recursive: true, force: true })
     enableCompileCache(buildFolder)
   } catch {
-    // Without the cache, Swarmdeck only starts more slowly.
+    // Ignore the error: the cache only speeds up startup.
   }
 }

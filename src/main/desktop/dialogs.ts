@@ -6,7 +6,7 @@ export interface Message<Choice extends string> {
   readonly type: NonNullable<MessageBoxOptions['type']>
   readonly message: string
   readonly detail?: string
-  /** The label of each button. The first one is the default, and the choice if the box is dismissed, so it must be harmless. */
+  /** Button labels. The first button must be harmless: it is the default, and dismissing the dialog selects it. */
   readonly buttons: Readonly<Record<Choice, string>>
 }
 

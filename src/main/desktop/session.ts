@@ -56,7 +56,7 @@ export function waitForPageScript(timeoutMs: number): Promise<void> {
   }).then(() => webRequest.onCompleted(null))
 }
 
-/** Keeps a page from leaving the app or opening windows. Such links go to `openLink`, which decides what to open. */
+/** Keeps a page from leaving the app or opening windows. The blocked URL is passed to `openLink` instead. */
 export function restrictNavigation(contents: WebContents, openLink: (url: string) => void): void {
   contents.setWindowOpenHandler(({ url }) => {
     openLink(url)

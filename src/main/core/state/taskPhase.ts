@@ -7,7 +7,7 @@ const SHUTDOWN_STATES: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 
 
 /**
  * @param state Status.State @param desired DesiredState
- * @param isNodeDown Docker keeps reporting the last known state of tasks on a down node for a day
+ * @param isNodeDown true if the task's node is down. Docker keeps reporting such a task's last state for a day.
  */
 export function taskPhaseOf(state: TaskState, desired: TaskState, isNodeDown = false): TaskPhase {
   const phase = getReportedPhase(state, desired)

@@ -146,7 +146,7 @@ export class Secrets {
   }
 
   /**
-   * Saves a secret encrypted if possible, and otherwise for this session only. The other host's copy is preserved, so
+   * Saves a secret encrypted if possible, and otherwise for this session only. Each key source has its own copy, so
    * entering a password in the browser does not make the desktop app prompt again. Errors: `store.failed`.
    */
   async save(owner: string, hop: number, secret: string): Promise<void> {
@@ -184,7 +184,7 @@ export class Secrets {
     )
   }
 
-  /** Deletes the secrets of all owners with this prefix, such as a connection's nodes, for both hosts. */
+  /** Deletes the secrets of all owners with this prefix, for both the desktop app and the browser host. */
   forgetByPrefix(prefix: string): void {
     for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
     withStoreErrors('remove the secrets', () =>

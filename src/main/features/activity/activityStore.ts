@@ -50,7 +50,7 @@ const MAX_EVENTS = 20_000
 const EXIT_RETENTION_MS = 31 * DAY_MS
 /** A hard limit per swarm. */
 const MAX_EXIT_ROWS = 100_000
-/** How many writes trigger a cleanup: pruning counts per swarm, and downsampling counts per service. */
+/** Cleanup thresholds. Writes are counted per swarm for pruning, and exits per service for downsampling. */
 const WRITES_PER_PRUNE = 20_000
 const EXITS_PER_DOWNSAMPLE = 500
 /** Exits that are further apart than this are recorded as separate events. */

@@ -18,7 +18,7 @@ export interface Message {
 
 export interface AlertNotification {
   readonly alert: Alert
-  /** The alert was sent before and is still firing. */
+  /** True if the alert was sent before and is still firing. */
   readonly isReminder?: boolean
 }
 

@@ -56,7 +56,7 @@ export class HostConnection {
     })
   }
 
-  /** Runs `task` a second time if an open connection turns out to be broken. Errors: see `require` and `connect`. */
+  /** Retries `task` once if the existing connection turns out to be broken. Errors: see `require` and `connect`. */
   async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
       if (this.#isDisposed) throw shuttingDown()

@@ -32,7 +32,7 @@ const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
 interface AlwaysOnFeatureDeps
   extends Pick<MoveDeps, 'stacks' | 'savedCredentials'>, Pick<HandoverDeps, 'journal' | 'rules'> {
-  /** A client of this process. */
+  /** An API client for this Swarmdeck process. */
   readonly localClient: () => Client
   readonly adoptCredentials: Registries['adopt']
   readonly run: RunAction

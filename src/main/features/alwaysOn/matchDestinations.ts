@@ -6,7 +6,7 @@ export interface DestinationMatch {
   readonly destination: BackupDestination
   /** `local`: only this computer can reach it. `missing`: it must be added to the host. */
   readonly state: 'found' | 'missing' | 'local'
-  /** Its name on the host. */
+  /** The destination's name on the always-on host. */
   readonly remoteName: string
 }
 

@@ -112,7 +112,7 @@ export async function prepareMove(
       await verify(draft)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'connection.notConnected') throw error
-      // An unreachable connection is saved, so that it can be corrected on the host.
+      // Save the connection even though its test failed, so that the user can correct it on the host.
       await remote.client.connections.add(draft)
       const message = [error.message, ...problems].join('\n')
       throw new AppError(error.code, message, { hint: error.hint, cause: error })

@@ -88,7 +88,7 @@ export async function planStacks(
 const finishedSince = (history: readonly StoredRevision[], since: string): StoredRevision[] =>
   history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
 
-/** Why another machine cannot follow this stack's branch, with a remedy. Null if it can. */
+/** Explains why the always-on host cannot track this stack's branch, and how to fix that. Null if it can. */
 export function findFollowProblem(stack: string, { newest, repositories }: PlannedStacks): string | null {
   const stored = newest.get(stack)
   const url = repositories.get(stack)

@@ -29,7 +29,7 @@ export class HostWatch {
     this.#link = link
   }
 
-  /** Null if no host is chosen, or it has not been checked since the start or the last sleep. */
+  /** Null if no host is configured, or if it has not been checked since startup or since this computer woke. */
   status(): HostStatus | null {
     return this.#status?.name === this.#link.chosen()?.name ? this.#status : null
   }

@@ -37,7 +37,7 @@ export class CertificateWatch {
   readonly #deps: CertificateWatchDeps
   /** Domains that have a certificate and are not checked again. */
   readonly #issued = new Set<string>()
-  /** Domains seen once without a certificate. Traefik may still be requesting one. */
+  /** Domains that had no certificate on one check. Traefik's certificate request may still be in progress. */
   readonly #pending = new Set<string>()
 
   constructor(deps: CertificateWatchDeps) {
@@ -48,7 +48,7 @@ export class CertificateWatch {
     const { name, next } = app
     const { labels } = service
     const hasResolver = labels[`${routerLabelPrefix(name)}.tls.certresolver`] !== undefined
-    // Do not change labels during a canary, because both versions must have the same ones.
+    // Do not change labels while a canary is running, because both versions need the same Traefik labels.
     if (readOnly || next !== null || !hasResolver) return
     const { at, times } = readRetryState(name, labels)
     if (now - at < Math.min(MIN_RETRY_DELAY_MS * 2 ** (times - 1), MAX_RETRY_DELAY_MS)) return

@@ -24,7 +24,7 @@ export interface Site {
     /** The nodes where Traefik accepts requests. Empty if it is not running. */
     readonly nodes: readonly NodeAddress[]
     readonly staging: boolean
-    /** Docker rejects this Traefik's API version, so it discovers no services. */
+    /** True if Docker rejects Traefik's API version, which prevents Traefik from discovering services. */
     readonly isTooOld: boolean
   } | null
 }

@@ -7,7 +7,7 @@ import { statPath } from '../tasks/index.ts'
 
 export interface ImageCapabilities {
   readonly hasShell: boolean
-  /** The image defines a HEALTHCHECK. */
+  /** True if the image defines a HEALTHCHECK. */
   readonly hasCheck: boolean
 }
 

@@ -17,7 +17,7 @@ export interface WatchedApp {
   readonly service: Pick<Service, 'labels' | 'update'>
   /** The canary service, if there is one. */
   readonly next?: (Pick<Service, 'health'> & { readonly tasks: readonly Task[] }) | undefined
-  /** An operation on the app is in progress. Builds must not overlap, because the older one could finish last. */
+  /** True during an operation on the app. Builds must not overlap, because the older build could finish last. */
   readonly isChanging?: boolean
   readonly readOnly: boolean
 }

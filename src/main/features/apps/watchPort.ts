@@ -159,7 +159,7 @@ export const readListeners = async (
 
 export interface PortFinding {
   readonly text: string
-  /** The port that the app listens on instead. Null unless there is exactly one. */
+  /** The port that the app actually listens on. Null unless the app listens on exactly one other port. */
   readonly instead: number | null
 }
 

@@ -40,7 +40,7 @@ export interface RuleFailure {
   readonly because: string
   /** True if a run failed, false if the rule cannot run. */
   readonly hasRun: boolean
-  /** The rule still works, but its owner's token expires soon. */
+  /** True if the rule still works, but its owner's token expires soon. */
   readonly isExpiring?: true
 }
 
@@ -72,7 +72,7 @@ export class Automation {
   /** Starts the rules that are due. */
   check(now: Date): void {
     const { ruleStore, caller, log } = this.#deps
-    // A run that a crash interrupted is not repeated.
+    // Mark runs that were interrupted by a crash as failed. They are not retried.
     ruleStore.finishInterruptedRuns({
       outcome: 'failed',
       code: 'interrupted',

@@ -26,7 +26,7 @@ const SAMPLES: readonly Sample[] = [
   {
     name: 'Clear expired sessions',
     schedule: 'daily at 04:30',
-    // The secret does not exist, so this is the rule that fails.
+    // This sample rule fails on purpose: it refers to a secret that does not exist.
     action: {
       kind: 'service.exec',
       service: 'shop_api',

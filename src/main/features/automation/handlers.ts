@@ -58,7 +58,7 @@ export function automationHandlers(
     watch: ({ connectionId, runsOf }, { signal }) => automation.watch(connectionId, signal, runsOf),
     get: async ({ id }) => automation.stateOf(rules.get(id)),
     runs: async ({ connectionId, ruleId }, { caller: { access } }) => {
-      // Throws for an unknown cluster, which would otherwise look like one without runs.
+      // Throws for an unknown cluster, instead of returning an empty list of runs.
       clusters.connection(connectionId)
       const ids = store
         .rules(connectionId)

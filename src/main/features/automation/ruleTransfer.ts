@@ -40,7 +40,7 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
               'engine.conflict',
               'Another cluster on the host already has a rule with the same ID.',
             )
-          // A repeated request must not make a run due again, or list runs twice.
+          // If the transfer is retried, do not reschedule a finished run or duplicate the run history.
           const hasRuns = ruleStore.runs(rule.connectionId, 1, rule.id).length > 0
           const due = hasRuns && existing?.rule.on === true ? existing.nextAt : nextAt && new Date(nextAt)
           ruleStore.save(rule, due || null)

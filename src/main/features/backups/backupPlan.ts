@@ -1,4 +1,4 @@
-// Plans a backup from its action and the cluster's volumes: what is read, what cannot be read, and what is left out. Pure.
+// Plans a backup without side effects. Lists the data to read, the unreadable data and the excluded data.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/model/backup.ts'
@@ -278,7 +278,7 @@ function markAbandoned(
 }
 
 /**
- * Decides whether each unreadable node fails the backup or is skipped. A node fails it if a service may have
+ * Decides whether each unreadable node fails the backup or is skipped. The backup fails if a service may have
  * data there. A full backup skips only nodes that are down, because others may run standalone containers.
  */
 function checkUnreadNodes(

@@ -1,4 +1,4 @@
-// The backup status of each volume and database: whether a backup exists, is recent and is known to restore. Pure.
+// The backup status of each volume and database: whether a backup exists, is recent and is known to restore.
 import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'

@@ -344,7 +344,7 @@ export function createBackupStore({
         const dataPaths: string[] = []
         for (const path of paths)
           dataPaths.push(dataPath(path, cached.get(path) ?? (await readManifest(storage, path, signal))))
-        // Manifests go first, so that an interruption leaves no manifest without its data.
+        // Delete the manifests first, so that an interruption never leaves a manifest whose data file is missing.
         await storage.remove(paths, signal)
         store.removeBackups(destination, paths)
         await storage.remove(dataPaths, signal)

@@ -39,7 +39,7 @@ export interface BackupStore extends BackupAccess {
     data: BackupData,
     signal: AbortSignal,
   ): Promise<StoredBackup>
-  /** Newest first. A backup that appears in several of the folders is listed once, under the first of them. */
+  /** Newest first. A backup found in several folders is listed only under the first folder. */
   listFolders(destination: string, folders: readonly string[], signal: AbortSignal): Promise<StoredBackup[]>
   /** The cached backups of all destinations, newest first. Does not contact any destination. */
   listCached(): readonly StoredBackup[]
@@ -62,7 +62,7 @@ export interface ScopedBackups extends BackupAccess {
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
   /** Returns the cached backups that have the same source and destination, newest first. */
   seriesOf(backup: StoredBackup): StoredBackup[]
-  /** The backups that `prune` could delete after a new backup of each data id. */
+  /** Predicts which backups `prune` could delete once each of `dataIds` has a new backup. */
   wouldDelete(
     destination: string,
     dataIds: readonly string[],

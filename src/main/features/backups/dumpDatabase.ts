@@ -15,7 +15,7 @@ interface DumpOptions extends DatabaseContainer {
 }
 
 /**
- * Throws at the end if the dump is incomplete. If it is canceled or no longer read, it is also stopped in the server.
+ * Throws at the end if the dump is incomplete. Stops the dump process if the caller cancels or stops reading.
  * Errors: `host.commandFailed`, `terminal.noShell`, `link.lost`.
  */
 export async function* dumpDatabase(
@@ -63,7 +63,7 @@ export async function* superviseDump(
   let stopping: Promise<unknown> | undefined
   const stopOnce = (): void => {
     stopping ??= stop().catch(() => {
-      // The container or the connection is gone, and the dump's own error reports that.
+      // Ignore the error: if the container or connection is gone, the dump itself reports the failure.
     })
   }
   const stalled = new AbortController()

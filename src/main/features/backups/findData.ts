@@ -1,4 +1,4 @@
-// Classifies the data of a cluster: databases that are dumped, volumes that are copied as files, and mounts that cannot be backed up. Pure.
+// Classifies a cluster's data as databases to dump, volumes to copy as files, or unsupported mounts.
 import type { ClusterData, UnsupportedMount } from '../../../shared/model/backup.ts'
 import type { DatabaseKind } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'

@@ -53,7 +53,7 @@ export async function* finishBackup(
     if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`)
   } catch (error) {
     if (!(error instanceof AppError) && !signal.aborted) throw error
-    // The backup itself is complete, and the next run deletes the rest.
+    // A pruning error does not fail the backup. The next run deletes the remaining expired backups.
     notes.push(`older backups were not deleted${error instanceof AppError ? `: ${error.message}` : ''}`)
   }
   return notes

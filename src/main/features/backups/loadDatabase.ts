@@ -206,7 +206,7 @@ async function waitUntilReady(
       if (code === 0) return
       failure = { code, output: stderr }
     } catch (error) {
-      // The container has just exited; the next round reports why.
+      // A conflict means that the container has just exited. The next poll reports the reason.
       if (!(error instanceof AppError) || error.code !== 'engine.conflict') throw error
     }
     await pause(POLL_INTERVAL_MS, signal)

@@ -66,7 +66,7 @@ export function compressOnNode(
 
 const MAX_STDERR_LENGTH = 4000
 
-/** A replacement for `execStream` without `input` and `user`. It uses the Docker API if the CLI fails without any output. */
+/** Like `execStream`, but does not support `input` or `user`. Falls back to the Docker API if the CLI fails without output. */
 export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
   async function* (engine, container, command, options) {
     const { signal, env = [] } = options

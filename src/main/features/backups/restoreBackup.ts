@@ -268,14 +268,14 @@ class Restore {
     return { state: 'done', detail: summary }
   }
 
-  /** @returns null if the node cannot run the swap script, and the backup goes straight into the new volume */
+  /** @returns null if the node cannot run the swap script. The backup is then loaded directly into the new volume. */
   async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
     const { volume, share, isInPlace } = this.#plan
     const { logins } = this.#tools
     const engine = await host.engine(signal)
     await cleanUpScratch(engine, signal)
     await removeAbandonedStaging(host, logins, signal).catch(() => {
-      // Another restore's leftovers must not prevent this one.
+      // Ignore the error: failing to clean up after an earlier restore must not block this restore.
     })
     const image = (await this.#findImage(engine, signal)) ?? (isInPlace ? FALLBACK_IMAGE : null)
     if (image !== null) {
@@ -443,7 +443,8 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const holder of await listVolumeContainers(engine, volume, signal)) {
-      // Count task and backup containers even if they have not started: tasks soon will, and backups read without starting.
+      // Count containers that have not started, too: a task is about to start, and a backup reads the volume
+      // through a container that never starts.
       if (
         holder.running &&
         (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))

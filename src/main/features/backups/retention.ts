@@ -1,4 +1,4 @@
-// Decides which backups may be deleted, and which are suspiciously small. Pure.
+// Decides which backups may be deleted, and which are suspiciously small.
 // A series is the backups of one swarm and data id at one destination, newest first.
 import {
   isUsable,

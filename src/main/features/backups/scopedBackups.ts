@@ -78,7 +78,7 @@ export function createScopedBackups(
       return [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
-        // Assumes a healthy backup of the same size. Any other outcome deletes less.
+        // Assume that the next backup is healthy and the same size, which is the case that deletes the most backups.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
         return findExpiredBackups([next, ...series], ruleId, keep, now())
