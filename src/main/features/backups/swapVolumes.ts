@@ -40,7 +40,7 @@ export const volumeScripts = {
 
 export interface ScriptJob {
   readonly host: Host
-  /** Must have a shell. */
+  /** The image that runs the script. It must contain a shell. */
   readonly image: string
   readonly logins: RegistryAuthProvider
   /** The volume name used in error messages. */
@@ -49,7 +49,7 @@ export interface ScriptJob {
 
 export interface ScriptResult {
   readonly status: number
-  /** The last lines, if the status is not 0. */
+  /** The last lines of the script's output, if its exit status is not 0. */
   readonly output: string
 }
 
@@ -116,7 +116,7 @@ export async function runScript(
 export interface SwapNames {
   readonly staging: string
   readonly target: string
-  /** Receives the target's current data. Null if the target is new. */
+  /** The volume that receives the target volume's current data. Null if the target volume is new. */
   readonly before: string | null
 }
 
@@ -145,7 +145,7 @@ export const notSwappableError = (volume: string): AppError =>
     { field: 'into', hint: 'Restore into a new volume.' },
   )
 
-/** The first of the images that the node has and that contains a shell. */
+/** Returns the first image in `images` that exists on the node and contains a shell. */
 export async function findImageWithShell(
   engine: Engine,
   images: readonly string[],

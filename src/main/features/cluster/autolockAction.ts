@@ -44,7 +44,7 @@ export async function setAutolock(
       detail: wasOn === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
     warnings: message === null ? [] : [message],
-    // Turning autolock off cannot be undone, because that would generate a new key without showing or saving it.
+    // Offer no undo for turning autolock off: turning it back on would generate a key that is not shown or saved.
     undo: action.on && !wasOn ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }
@@ -78,7 +78,7 @@ export const autolockOffError = (): AppError =>
     hint: 'Turn autolock on first.',
   })
 
-/** These managers miss any key change, so they still need the old key when they return. */
+/** Unreachable managers miss a key change, so they still need the old unlock key when they return. */
 export const unreachableManagers = (nodes: readonly SwarmNode[]): string[] =>
   nodes.filter((node) => node.manager !== null && !isAvailableManager(node)).map(({ hostname }) => hostname)
 

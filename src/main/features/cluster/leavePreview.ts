@@ -20,7 +20,7 @@ import {
 } from './leaveAction.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
-/** Less detail is available on a worker, a locked manager or without a leader. Throws as the action does. */
+/** Throws the same errors as the action. Shows less detail on a worker or locked manager, or if there is no leader. */
 export async function leavePreview(
   engine: Engine,
   getState: () => Promise<ClusterState>,

@@ -38,7 +38,7 @@ export async function* inspectWithRetry(
 interface WaitOptions {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly name: string
-  /** Used if the manager restarts locked. Empty if there is no key. */
+  /** The unlock key, used if the manager is locked after the restart. Empty if there is no key. */
   readonly key: string
   readonly signal: AbortSignal
   readonly timeoutMs: number

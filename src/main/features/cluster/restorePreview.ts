@@ -140,7 +140,7 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
   ]
 }
 
-/** Uses this computer's clock. The restore itself uses the node's. Throws `backup.damaged`. */
+/** Checks the backup's certificate expiry by this computer's clock, not the node's. Throws `backup.damaged`. */
 async function expiryConsequences(
   { id }: Backup,
   { backups }: Pick<ClusterTools, 'backups'>,

@@ -30,7 +30,7 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
         ? { folder: '/var/lib/postgresql/data', env: { PGDATA: '/var/lib/postgresql/data' } }
         : { folder: '/var/lib/postgresql', env: { PGDATA: `/var/lib/postgresql/${major}/docker` } },
     check: () => `pg_isready -q -h 127.0.0.1 -U ${databaseUser}`,
-    // Connect by hostname to test the password, which 127.0.0.1 skips. Then rebuild the query planner statistics.
+    // Connect by hostname, because PostgreSQL skips the password check on 127.0.0.1. Then rebuild planner statistics.
     afterLoad: (passwordPath) =>
       `PGPASSWORD=$(cat ${passwordPath}) psql -h "$(hostname)" -U ${databaseUser} -d postgres -qc 'SELECT 1' && ` +
       `vacuumdb -U ${databaseUser} --all --analyze-only --quiet`,

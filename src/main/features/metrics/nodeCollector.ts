@@ -36,7 +36,7 @@ export class NodeCollector {
     return this.#span
   }
 
-  /** Null while the node cannot be read, because its containers may have changed. */
+  /** The metrics of the node's tasks. Null if the node cannot be read, because its containers may have changed. */
   get tasks(): NodeTaskMetrics | null {
     return this.#tasks
   }

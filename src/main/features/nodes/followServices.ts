@@ -1,4 +1,4 @@
-// Follows several services until all have converged or one fails.
+// Watches several services until all have converged or one fails.
 import { followService } from '../../core/actions/followService.ts'
 import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import { formatList } from '../../core/actions/consequence.ts'

@@ -19,7 +19,7 @@ export const isDifferentNode = ({ code, details }: AppError): boolean =>
   (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
 
 const CONNECT_TIMEOUT_MS = 8000
-/** Shorter, because a down node is usually offline. One that has only lost contact with the managers responds quickly. */
+/** A short timeout, because a node reported as down is either offline or responds quickly. */
 const DOWN_NODE_TIMEOUT_MS = 4000
 const RETRY_DELAY_MS = 500
 

@@ -141,7 +141,7 @@ export function leaveStep(
 }
 
 /**
- * Errors on the node's connection are temporary while it restarts or changes role. A rejected login is not
+ * Errors on the node's connection are temporary while it restarts or changes role. Rejected credentials are not
  * retried, because one attempt per second could lock the user out.
  */
 const isRetryable = (error: unknown): boolean =>

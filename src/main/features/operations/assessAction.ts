@@ -127,7 +127,7 @@ async function findAppChanges(action: AppAction, context: AssessmentContext): Pr
   const service = await findService(context.engine, action.app, context.signal)
   if (service === null || writableVolumes(mountsOf(service.Spec)).length === 0) return []
   const labels = labelsOf(service.Spec)
-  // The data of a preview is disposable.
+  // Skip an app's preview deployments, because their data is disposable.
   if (readAppRecord(labels) === null || readPreviewMark(labels) !== null) return []
   return [toSpecChange(service, await predictAppSpec(action, service.Spec, context))]
 }

@@ -1,4 +1,4 @@
-// Previews, runs and follows actions. `Operations` enforces read-only connections for all callers.
+// Previews and runs actions, and reports their progress. `Operations` enforces read-only connections for all callers.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'

@@ -64,7 +64,7 @@ describe('an interrupted restore', () => {
       execFileSync('sh', ['-c', moving])
       expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
       expect(readdirSync(root).sort()).toEqual(['swarm', 'swarm.restored-20260131T100000Z'])
-      // After a rollback, manual or automatic, the command moves nothing.
+      // If the restore was already rolled back, the command fails and leaves the swarm directory unchanged.
       expect(() => execFileSync('sh', ['-c', moving])).toThrow('Command failed')
       expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
     } finally {

@@ -103,7 +103,7 @@ export class OperationList implements Listed {
   }
 
   /**
-   * Stops following. A change that Docker accepted continues in the cluster. A multi-step operation stops after
+   * Stops tracking the operation. A change that Docker accepted continues in the cluster. A multi-step operation stops after
    * its current step and then reports its state. `atOnce` marks it as stopped immediately, for shutdown.
    */
   detach(id: string, { atOnce = false, reason }: { atOnce?: boolean; reason?: unknown } = {}): Operation {

@@ -1,4 +1,4 @@
-// Sends actions to Docker, follows them until they finish, and records them in the audit log.
+// Sends actions to Docker, tracks their progress until they finish, and records them in the audit log.
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   commandLine,
@@ -82,7 +82,7 @@ export class Operations {
   }
 
   /**
-   * Resolves once Docker has accepted the action, and follows it in the background. A rejection is thrown and
+   * Resolves once Docker has accepted the action, and tracks its progress in the background. A rejection is thrown and
    * audited as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, and those of the action.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
@@ -121,7 +121,7 @@ export class Operations {
     const scaledServices = new ScaledServices()
     let accepted: AcceptedAction
     try {
-      // A move is allowed on a read-only connection, because it changes only the always-on host.
+      // `alwaysOn.move` is allowed on a read-only connection, because it changes only the always-on host.
       if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
       const connecting = AbortSignal.any([signal, work.signal])
@@ -462,7 +462,7 @@ export class Operations {
     }
   }
 
-  /** A failed write must not stop Swarmdeck from following a change that Docker has accepted. */
+  /** A failed database write must not stop Swarmdeck from tracking a change that Docker has accepted. */
   #tryWrite<T>(write: () => T): T | null {
     try {
       return write()

@@ -1,4 +1,4 @@
-// Labels are the only part of a secret or config that Docker allows to change.
+// Docker allows only the labels of a secret or config to be changed.
 import { setTimeout as wait } from 'node:timers/promises'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { AppError } from '../../../shared/errors.ts'

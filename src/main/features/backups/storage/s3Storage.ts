@@ -11,7 +11,7 @@ type Bucket = Extract<BackupLocation, { kind: 's3' }>
 
 const MIB = 2 ** 20
 const MAX_PARTS = 10_000
-/** Enough for 312 GiB. One part is held in memory. */
+/** With 10,000 parts, this size allows a 312 GiB upload. One part at a time is held in memory. */
 const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
 /** The data may be this many times larger than expected. */

@@ -95,7 +95,7 @@ function parseFileLine(line: string): StoredFile[] {
     : [{ path, bytes: Number(bytes), changedAt: new Date(Number(seconds) * 1000) }]
 }
 
-/** Best effort after a cancel or a lost connection. A later backup removes anything that is left. */
+/** Tries to delete the partial file after a canceled or failed write. If this fails, a later backup deletes it. */
 async function removePartialFile(host: Host, script: string): Promise<void> {
   const signal = AbortSignal.timeout(15_000)
   try {

@@ -18,7 +18,7 @@ export interface UnlockKeys {
   clearFallbacks(swarmId: string): void
   /** Deletes the swarm's keys, but leaves a copy with the backups that need it. Never throws. */
   retire(swarmId: string): Promise<void>
-  /** Deletes the swarm's keys, including the backups' copies of the current key. */
+  /** Deletes the swarm's unlock keys, and any copy of the current key that is stored for a backup. */
   forget(swarmId: string): Promise<void>
   /** The connection's last known swarm ID. Needed because a locked node does not report it. */
   lastSwarm(connectionId: string): string | null

@@ -23,7 +23,7 @@ export interface RaftMachine {
   /** True for a manager whose certificate has expired, which prevents it from rejoining. */
   readonly expired: boolean
   readonly saved: SavedAddresses | null
-  /** Global addresses, starting with that of the default route. */
+  /** The node's global-scope IP addresses. The address used by the default route comes first. */
   readonly addresses: readonly string[]
 }
 

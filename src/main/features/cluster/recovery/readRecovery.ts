@@ -236,7 +236,7 @@ export async function probeManager(
 ): Promise<ProbedManager> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
   try {
-    // This is polled every few seconds, so do not retry a login that was rejected.
+    // This is polled every few seconds, so do not retry credentials that were rejected.
     const host = await links.hostUnlessRefused(connectionId, manager.nodeId, deadline)
     const engine = await host.engine(deadline)
     return { ...manager, ...(await readManagerStatus(engine, swarmId, deadline)) }

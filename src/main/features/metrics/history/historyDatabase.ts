@@ -133,7 +133,7 @@ class SqliteBlockFile implements OpenBlockFile {
         this.#database
           .prepare('DELETE FROM blocks WHERE grain = ? AND start < ?')
           .run(grain, Date.now() - resolution.keptMs - blockMs(resolution))
-      // The coarser resolution covers the same period, so delete the finer one first, 10% of the blocks at a time.
+      // Delete fine-resolution blocks first, 10% at a time, because coarser blocks cover the same period.
       while (this.#usedBytes() > PRUNE_ABOVE_RATIO * this.#maxBytes) {
         const removed = this.#database
           .prepare(

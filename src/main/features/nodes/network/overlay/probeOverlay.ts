@@ -27,7 +27,7 @@ export interface OverlayProbeOptions {
   /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
   readonly getNodeEngine: (nodeId: string) => Promise<Engine>
-  /** Whether to skip the routes from this node if Swarmdeck cannot connect to it. */
+  /** Returns true if the routes from this node may be skipped when Swarmdeck cannot connect to the node. */
   readonly canSkipNode: (nodeId: string) => boolean
   /** How long to retry a failing route. */
   readonly timeoutMs: number
