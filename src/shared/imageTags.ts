@@ -20,7 +20,7 @@ const tags = {
   'grafana/grafana': '12.3.1',
   'jellyfin/jellyfin': '10.11.11',
   'louislam/uptime-kuma': '2.5.3',
-  // Templates offer a new tag to deployed stacks, so a database's tag here must stay within its major version.
+  // Tag changes are offered as updates to deployed stacks, so never change a database's major version here.
   mariadb: '11.8.8',
   matomo: '5.13.0-apache',
   'miniflux/miniflux': '2.3.3',

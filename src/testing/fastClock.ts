@@ -10,7 +10,7 @@ let isRunning = false
 
 export const isFastClockRunning = (): boolean => isRunning
 
-/** Unlike `node:timers/promises`, this follows fake timers. */
+/** Unlike `node:timers/promises`, this is controlled by fake timers. */
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 /**

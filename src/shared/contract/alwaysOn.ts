@@ -33,23 +33,26 @@ export const alwaysOnContract = {
   open: command(z.void(), z.void(), admin),
   /** Previews moving each cluster to the host. Errors: same as `attach`. */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
-  /** Called on the host. Returns hashes of its secret URLs, so that they can be compared without being revealed. */
+  /** Called on the always-on host. Returns hashes of its secret URLs, so that they can be compared without being revealed. */
   urlDigests: query(
     z.void(),
     z.object({ channels: z.record(z.string(), z.string()), heartbeat: z.string().nullable() }),
     admin,
   ),
-  /** Called on the host. Saves a rule under its id, with its state and runs. Errors: `connection.readOnly`, `engine.conflict` */
+  /**
+   * Called on the always-on host. Imports a rule with its ID, state and run history.
+   * Errors: `connection.readOnly`, `engine.conflict`
+   */
   takeRule: command(movedRule, z.void(), admin),
-  /** Called on the host. Returns the start time of each stack's latest revision. */
+  /** Called on the always-on host. Returns the start time of each stack's latest revision. */
   newestRevisions: query(
     z.object({ swarmId: z.string() }),
     z.array(z.object({ stack: z.string(), at: z.string() })),
     admin,
   ),
   /**
-   * Called on the host. Imports revisions, oldest first. Skips a revision if its stack has the same or a newer
-   * one.
+   * Called on the always-on host. Imports revisions, oldest first. Skips a revision if the stack already has that
+   * revision or a newer one.
    */
   takeRevisions: command(
     z.object({
@@ -60,7 +63,7 @@ export const alwaysOnContract = {
     z.void(),
     admin,
   ),
-  /** Called on the host. Imports registry credentials, unless credentials for that server already exist. */
+  /** Called on the always-on host. Imports registry credentials, unless credentials for that server already exist. */
   takeRegistryLogin: command(
     z.object({ server: registryServer, username: z.string().max(256), secret: registrySecret }),
     z.void(),
@@ -74,6 +77,6 @@ export const heartbeatContract = {
   /** Replaces the URL. The first request follows within a few seconds. */
   set: command(heartbeatInput, heartbeat, admin),
   remove: command(z.void(), z.void(), admin),
-  /** Sends one request now. Errors: `engine.notFound` if none is set, `alert.undelivered` */
+  /** Sends one request now. Errors: `engine.notFound` if no URL is set, `alert.undelivered` */
   test: command(z.void(), heartbeat, admin),
 }

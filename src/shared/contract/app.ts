@@ -24,7 +24,7 @@ export const appContract = {
       secrets: z.object({
         persistent: z.boolean(),
         reason: z.string().nullable(),
-        /** Connections and registries whose unprotected passwords were deleted and are needed at the next start. */
+        /** Connections and registries whose unprotected passwords were deleted. The user must reenter them after a restart. */
         deleted: z.array(z.string()).optional(),
       }),
     }),

@@ -1,4 +1,4 @@
-// Methods that only the desktop shell serves, each for the window that calls it. The browser host does not have them.
+// Methods that are available only in the desktop app. Each method applies to the window that calls it.
 import { z } from 'zod'
 import { command, query, stream, type Contract } from './define.ts'
 
@@ -16,7 +16,7 @@ const desktopEvent = z.discriminatedUnion('kind', [
     fileName: z.string(),
     outcome: z.enum(['saved', 'failed']),
   }),
-  /** The operating system refused a notification. Sent once per run. `reason` can be empty. */
+  /** The operating system refused a notification. Sent once per app launch. `reason` can be empty. */
   z.object({
     kind: z.literal('notificationRefused'),
     title: z.string(),

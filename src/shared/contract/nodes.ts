@@ -49,8 +49,8 @@ export const nodesContract = {
   /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
   setLink: command(node.extend({ endpoint }), nodeLink, admin),
   /**
-   * Sets the node's SSH login. The address is tried directly, then through the connected manager, and is tested
-   * and saved as in `setLink`. If the secret is omitted, the saved secret for the same login is used.
+   * Sets the node's SSH credentials. The address is tried directly, then through the connected manager, and is tested
+   * and saved as in `setLink`. If the secret is omitted, the saved secret for the same account is used.
    */
   setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
   /** Removes the node's custom route, so the default routes are tried again. */

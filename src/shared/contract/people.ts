@@ -15,7 +15,7 @@ export const peopleContract = {
   /** The token is returned only once, in this response. Errors: `object.name`, `input.invalid` */
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),
   /**
-   * By ID or name. Also ends the token's sessions, and disables and returns its rules.
+   * Revokes a token by ID or name, ends its sessions and disables the rules it owns. Returns the disabled rules.
    * Errors: `engine.notFound`, `input.invalid` for the caller's own token
    */
   revoke: command(z.object({ person: z.string().min(1) }), z.object({ disabledRules: z.array(ownedRule) }), {

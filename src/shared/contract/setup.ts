@@ -37,7 +37,7 @@ export const setupContract = {
   check: command(byId.extend({ machineIds: z.array(z.string()).optional() }), z.void(), admin),
   stopChecking: command(byId, z.void(), admin),
   /**
-   * Supplies a password or passphrase for one server, or for the shared login if `machineId` is null. `hop` is 0
+   * Supplies a password or passphrase for one server, or for the shared credentials if `machineId` is null. `hop` is 0
    * for the server itself, 1 and up for its jump hosts, and -1 for its sudo password.
    */
   provideSecret: command(

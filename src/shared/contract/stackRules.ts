@@ -35,7 +35,7 @@ export const filterByStack = {
     all.filter((each) => isIn(scope, each)),
 }
 
-/** Hides other stacks' services in a secret or config. */
+/** Removes other stacks' services from the list of services that use a secret or config. */
 export const filterObjectUsers = (
   object: SwarmObject,
   scope: OwnStacks,

@@ -23,7 +23,7 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   mongodb: ['mongodb', 'mongodb-community-server', 'percona-server-mongodb'],
   redis: [],
 }
-/** Docker Hub accounts that publish the official images or build on them. Any other registry may be a mirror. */
+/** Docker Hub accounts that publish official or derived images. Other registries are treated as possible mirrors. */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
 /** Vendors whose images have the official names but different entrypoints and data folders. */
 const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\.io)\//

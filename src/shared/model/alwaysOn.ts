@@ -49,7 +49,7 @@ export const alwaysOnMove = z.object({
   keptAlertRules: z.array(z.string()),
   /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),
-  /** With `hostHasOwn` and `local`, the heartbeat stays on this computer. */
+  /** If the value is `hostHasOwn` or `local`, the heartbeat stays on this computer. */
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords are copied. */
   passwords: z.boolean(),

@@ -70,7 +70,7 @@ export const appPlan = z.object({
   because: z.string(),
   /** Variables from `.env.example`, plus those the framework needs. Possible secrets have empty values. */
   variables: z.array(z.object({ name: z.string(), value: z.string() })),
-  /** The build needs other folders of the repository, which a Dockerfile in the app's folder could not access. */
+  /** True if the build needs other folders of the repository, which a Dockerfile in the app's folder could not access. */
   inWorkspace: z.boolean().optional(),
   /** Omitted if the app stores no local data. */
   data: appData.optional(),

@@ -9,7 +9,7 @@ export const previewMark = z.object({
   branch: z.string(),
   /** The preview is removed when the pull request closes. */
   pullRequest: z.object({ number: z.number().int(), title: z.string(), url: z.string() }).nullable(),
-  /** The code comes from another repository, so the preview inherits nothing and is never built automatically. */
+  /** True if the code comes from a fork. Such a preview inherits nothing and is never built automatically. */
   isFork: z.boolean(),
 })
 export type PreviewMark = z.infer<typeof previewMark>

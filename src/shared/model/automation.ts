@@ -104,7 +104,7 @@ export const automationRule = z.object({
   changedBy: z.string().optional(),
   /** The owner's token. Null if the owner used no named token; missing in rules stored by earlier releases. */
   tokenId: z.string().nullable().optional(),
-  /** The rule is defined by service labels and must be changed there. */
+  /** True if the rule is defined by service labels and must be changed there. */
   fromLabels: z.boolean().default(false),
   /** Why the rule cannot do its work, such as an unreachable repository. */
   problem: ruleProblem.nullable().default(null),
@@ -155,7 +155,7 @@ export const automationRun = z.object({
   log: z.array(z.string()),
   /** The output of the run's commands. Omitted for viewers. */
   results: z.array(commandResult).optional(),
-  /** The failure may be temporary, so the commit will be retried. */
+  /** True if the failure may be temporary, so the commit will be retried. */
   again: z.boolean().optional(),
 })
 export type AutomationRun = z.infer<typeof automationRun>

@@ -67,7 +67,7 @@ export const backupManifest = z.object({
   kind: dataKind,
   /** The connection's name when the backup was made. */
   cluster: z.string(),
-  /** Absent in backups of earlier versions, as is `dataId`. See `backups/identity.ts`. */
+  /** `swarmId` and `dataId` are absent in backups made by earlier releases. See `backups/identity.ts`. */
   swarmId: z.string().optional(),
   dataId: z.string().optional(),
   /** The rule that made the backup. Absent in manual backups. */

@@ -16,7 +16,7 @@ export type CronjobProposal = z.infer<typeof cronjobProposal>
 export const cronjobProposals = z.object({
   /** Services that already have a rule are left out. */
   proposals: z.array(cronjobProposal),
-  /** Set while swarm-cronjob itself runs in the cluster, because a job with a rule then runs twice. */
+  /** Set if swarm-cronjob is still running in the cluster, because it and the new rule would both run each job. */
   warning: z.string().nullable(),
 })
 export type CronjobProposals = z.infer<typeof cronjobProposals>

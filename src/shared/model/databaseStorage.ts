@@ -27,7 +27,7 @@ export const databaseStorage = z.object({
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */
   whyNoMount: z.string().nullable(),
-  /** A path, relative to the root of the volume at `mountAt`, that exists if the volume holds a server's data. */
+  /** A path that exists only if the volume contains database files. Relative to the root of the volume at `mountAt`. */
   marker: z.string(),
 })
 export type DatabaseStorage = z.infer<typeof databaseStorage>

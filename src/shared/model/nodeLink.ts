@@ -5,7 +5,7 @@ import { endpoint, authPrompt, withoutSecrets } from './connection.ts'
 
 /**
  * - `connection`: the cluster connection already goes to this node.
- * - `direct`: the node's address, with the cluster connection's SSH login.
+ * - `direct`: the node's address, with the cluster connection's SSH credentials.
  * - `throughManager`: like `direct`, with the connected manager as an additional jump host.
  * - `own`: a custom endpoint from the user or from setup.
  */

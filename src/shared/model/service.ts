@@ -43,7 +43,7 @@ export const serviceData = z.object({
   localVolumes: z.array(z.string()),
   /** Writable host paths. They must exist on any node that runs a task, and their data does not move with it. */
   hostPaths: z.array(z.string()),
-  /** Volumes that its spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
+  /** Volumes that the service spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
   shares: z.array(z.string()).optional(),
 })
 export type ServiceData = z.infer<typeof serviceData>

@@ -1,4 +1,4 @@
-// The user's choices for a setup: the servers, their logins and roles, and the swarm options.
+// The user's choices for a setup: the servers, their credentials and roles, and the swarm options.
 import { z } from 'zod'
 import { assertNever } from '../errors.ts'
 import { pinnedImage } from '../imageTags.ts'
@@ -7,7 +7,7 @@ import { endpoint, sshAuth, withoutSecrets, type Endpoint } from './connection.t
 const sshEndpoint = endpoint.options[1]
 const sshFields = sshEndpoint.shape
 
-/** An SSH login that several servers share. Secrets are write-only. */
+/** SSH credentials that several servers share. Secrets are write-only. */
 export const sharedLogin = z.object({
   user: sshFields.user,
   port: sshFields.port,
@@ -16,11 +16,11 @@ export const sharedLogin = z.object({
 })
 export type SharedLogin = z.infer<typeof sharedLogin>
 
-/** A server to add. `shared` uses the shared login, `own` has its own endpoint, `local` is this computer. */
+/** A server to add. `shared` uses the shared credentials, `own` has its own endpoint, `local` is this computer. */
 export const setupMachine = z.object({
   id: z.string().min(1).max(64),
   way: z.discriminatedUnion('kind', [
-    // The port has no default here, so that it falls back to the shared login's port.
+    // The port has no default here, so that it falls back to the port in the shared SSH settings.
     z.object({ kind: z.literal('shared'), host: sshFields.host, port: sshFields.port.unwrap().optional() }),
     z.object({ kind: z.literal('own'), endpoint: sshEndpoint }),
     z.object({ kind: z.literal('local'), socket: z.string().trim().min(1).default('/var/run/docker.sock') }),
@@ -28,7 +28,7 @@ export const setupMachine = z.object({
 })
 export type SetupMachine = z.infer<typeof setupMachine>
 
-/** Resolves a server's endpoint, filling in the shared login if it uses that. */
+/** Returns a server's endpoint. For a server of kind `shared`, fills in the shared SSH credentials. */
 export function machineEndpoint(machine: SetupMachine, shared: SharedLogin): Endpoint {
   const { way } = machine
   switch (way.kind) {

@@ -157,9 +157,9 @@ export const mountedShare = z.object({
   server: z.string(),
   volumes: z.array(z.string()),
   readOnly: z.boolean(),
-  /** Why the share is not responding. Null if it is. */
+  /** Why the share is not responding. Null if the share is responding. */
   problem: z.string().nullable(),
-  /** Null while it is not responding, or if the node's login has no root access. */
+  /** Null if the share is not responding or Swarmdeck has no root access on the node. */
   totalBytes: z.number().nullable(),
   freeBytes: z.number().nullable(),
 })

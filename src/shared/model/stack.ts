@@ -301,7 +301,7 @@ export const stackPlan = z.object({
   findings: z.array(planFinding),
   /** True if an error in `findings` prevents the deploy. */
   blocked: z.boolean(),
-  /** Services that the deploy would separate from their data. It then needs `acceptDataLoss`. */
+  /** Services that the deploy would separate from their data. If there are any, the deploy requires `acceptDataLoss`. */
   dataRisks: z.array(dataRisk).optional(),
   prune: z.boolean(),
   resolveImage,

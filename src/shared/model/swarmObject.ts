@@ -16,7 +16,7 @@ export const objectUser = z.object({
   gid: z.string(),
   /** For example, 0o444. Null for a credential spec. */
   mode: z.number().int().nullable(),
-  /** The service's last update is paused, so some tasks may still have the previous spec. */
+  /** True if the service's last update is paused, so some tasks may still have the previous spec. */
   paused: z.boolean(),
 })
 export type ObjectUser = z.infer<typeof objectUser>

@@ -109,7 +109,7 @@ async function deliverMerged<T>(
     }
     wake()
   }
-  // Both are changed by `read` while `write` waits, which control-flow analysis cannot see.
+  // Getters prevent type narrowing: TypeScript cannot see that `read` changes these variables while `write` waits.
   const getWaiting = (): { readonly item: T } | null => waiting
   const getEnded = (): { readonly failure?: unknown } | null => ended
 

@@ -26,7 +26,7 @@ interface Row {
   readonly label: string
   /** Docker's default, which the form shows if the value is not set. Empty leaves the field blank. */
   readonly unset: string
-  /** Docker treats zero as unset and applies a nonzero default. */
+  /** True if Docker treats zero as unset and applies a nonzero default. */
   readonly zeroIsUnset?: true
   readonly placeholder?: string
   /** Shown after the field. */

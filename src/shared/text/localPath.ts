@@ -1,5 +1,5 @@
 // Paths on the computer that runs Swarmdeck. Paths in containers, on nodes, in repositories and in archives are always POSIX paths.
-// `platform` is a value of Node's `process.platform`. The page may run on another computer, so it omits the platform.
+// `platform` is a value of `process.platform`. The renderer omits it, because the browser may be on another computer.
 
 const WINDOWS_ABSOLUTE_PATH = /^(?:[A-Za-z]:[\\/]|[\\/]{2}[^\\/])/
 

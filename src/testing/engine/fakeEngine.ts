@@ -109,7 +109,7 @@ export class FakeEngine {
       .map(({ method, path }) => `${method} ${path}`)
   }
 
-  /** Sends an event to every client that follows `/events`. */
+  /** Sends an event to every client that is subscribed to `/events`. */
   emit(event: object): void {
     for (const stream of this.#eventStreams) stream.write(`${JSON.stringify(event)}\n`)
   }

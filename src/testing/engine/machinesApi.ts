@@ -43,7 +43,7 @@ export interface FakeMachine {
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
   /** How many of the next overlay probes from this machine get no response. */
   overlayFailures: number
-  /** The machine missed its peers when it joined, so overlay traffic fails in both directions. */
+  /** Simulates a machine that did not discover its peers when it joined. Overlay traffic fails in both directions. */
   isolated: boolean
   /** Simulates the Docker bug that prevents a node from creating overlay networks. */
   lacksOverlays: boolean

@@ -1,4 +1,4 @@
-// Runs node actions against a fake swarm and follows their steps.
+// Runs node actions against a fake swarm and tracks their progress.
 import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { fakeHost } from '../docker/fakeHost.ts'

@@ -1,4 +1,4 @@
-// Calls the REST API as a script would, and checks that every response has one of the two envelopes.
+// Calls the REST API as a script would, and checks that every response uses the success or error envelope.
 import { expect } from 'vitest'
 import { z } from 'zod'
 import type { WebHost } from '../../main/server/webHost.ts'
