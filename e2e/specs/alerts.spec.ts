@@ -8,7 +8,7 @@ test('a rule raises an alert, and muting clears the count', { tag: '@core' }, as
   const dialog = page.getByRole('dialog')
   await dialog.getByLabel('Name').fill('Any memory')
   await dialog.getByRole('combobox', { name: 'When' }).click()
-  await page.getByRole('option', { name: 'Memory of a node' }).click()
+  await page.getByRole('option', { name: 'Node memory usage' }).click()
   await dialog.getByLabel('Threshold').fill('1')
   await dialog.getByLabel('For at least').fill('0')
   await dialog.getByRole('button', { name: 'Save rule' }).click()

@@ -23,11 +23,11 @@ export interface RuleFormProps {
 
 const kinds = [
   { value: 'finding', label: 'A health problem is detected' },
-  { value: 'cpu', label: 'CPU of a node' },
-  { value: 'memory', label: 'Memory of a node' },
-  { value: 'disk', label: 'Disk of a node' },
-  { value: 'serviceCpu', label: 'CPU of a service' },
-  { value: 'serviceMemory', label: 'Memory of a service' },
+  { value: 'cpu', label: 'Node CPU usage' },
+  { value: 'memory', label: 'Node memory usage' },
+  { value: 'disk', label: 'Node disk usage' },
+  { value: 'serviceCpu', label: 'Service CPU usage' },
+  { value: 'serviceMemory', label: 'Service memory usage' },
   { value: 'deploy', label: 'A deploy failed' },
   { value: 'automation', label: 'An automation rule or a backup failed' },
   { value: 'operation', label: 'Another operation failed' },

@@ -128,7 +128,7 @@ export function mountRemedy(error: string): string | null {
 export function parseMountFailure(error: string): MountFailure | null {
   const volume = /\/volumes\/([^/'"\s]+)\/_data/.exec(error)?.[1] ?? null
   if (volume !== null && OWNER_CHANGE_REFUSED.test(error)) {
-    const cause = 'the server does not let Docker set the owner of the image’s files in it (root_squash)'
+    const cause = 'the NFS server does not let Docker change file ownership in the volume (root_squash)'
     return { outcome: 'not-writable', cause, volume }
   }
   if (!MOUNT_ERROR.test(error)) return null
