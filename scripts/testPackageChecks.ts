@@ -1,11 +1,12 @@
 // The checks of `npm run test:package`. They cover what packaging can break; the specs cover the app's behavior.
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { chmodSync, existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { extractFile } from '@electron/asar'
 import { FuseV1Options, getCurrentFuseWire } from '@electron/fuses'
 import { type Browser, expect } from '@playwright/test'
 import type { Folders } from '../e2e/fixtures/host.ts'
+import { startDemoEngine } from '../src/demo/engine.ts'
 import type { ActionInput } from '../src/shared/actions/index.ts'
 import type { Client } from '../src/shared/contract/index.ts'
 
@@ -115,7 +116,24 @@ async function checkStackWorker({ client }: RunningApp): Promise<void> {
   assert.deepEqual(services.map(({ name }) => name).sort(), names.sort())
 }
 
+/** The built-in demo cannot use saved destinations, so this connects to another demo engine as an ordinary cluster. */
 async function checkEncryptionWorker(app: RunningApp): Promise<void> {
+  const engine = await startDemoEngine({ nodes: 1, services: 12, life: false })
+  try {
+    if (process.platform !== 'win32') {
+      // The app may run as another user.
+      chmodSync(dirname(engine.socketPath), 0o711)
+      chmodSync(engine.socketPath, 0o666)
+    }
+    const endpoint = { kind: 'local', socket: engine.socketPath } as const
+    const { id } = await app.client.connections.add({ name: 'package', readOnly: false, endpoint })
+    await backUpEncrypted({ ...app, connectionId: id })
+  } finally {
+    await engine.close()
+  }
+}
+
+async function backUpEncrypted(app: RunningApp): Promise<void> {
   const { client, folders } = app
   const destination = 'disk'
   const place = { kind: 'folder', path: folders.home } as const

@@ -45,10 +45,10 @@ test('the form and the Docker command that it shows create the same service', as
   await form.enableSection('Rollbacks')
   await form.fill(form.section('Rollbacks'), { 'Tasks at a time': '2' })
   await form.enableSection('Restart')
-  await form.fill(form.section('Restart'), { After: '2s' })
+  await form.fill(form.section('Restart'), { 'Restart delay': '2s' })
   const health = form.section('Health check')
   await health.getByText('Shell command', { exact: true }).click()
-  await form.fill(health, { Command: 'wget -q -O /dev/null http://127.0.0.1/', Every: '1s' })
+  await form.fill(health, { Command: 'wget -q -O /dev/null http://127.0.0.1/', Interval: '1s' })
 
   await expect(form.consequences).toContainText('2 tasks')
   await expect(form.consequences).toContainText(/2 of 3.*node\.role==worker/)

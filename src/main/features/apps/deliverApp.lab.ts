@@ -190,7 +190,16 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
 
   it('gives skipped or new nodes the image and tasks with the next version', async () => {
     await vi.waitFor(
-      () => expect(dockerOn(1, 'node', 'ls', '--format', '{{.Status}}')).not.toContain('Down'),
+      async () => {
+        expect(dockerOn(3, 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
+        expect(dockerOn(1, 'node', 'ls', '--format', '{{.Status}}')).toBe('Ready\nReady\nReady')
+        // The deploy chooses nodes from Swarmdeck's cluster state, which lags behind Docker.
+        const { reasons } = await lab.app.handlers.cluster.health(
+          { connectionId: lab.connectionId },
+          lab.context,
+        )
+        expect(reasons.map(({ kind }) => kind)).not.toContain('nodeDown')
+      },
       {
         timeout: 60_000,
         interval: 1000,

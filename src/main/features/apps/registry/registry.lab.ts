@@ -112,14 +112,14 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     installImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
-    // A node gets no tasks until it is ready, and Swarm does not rebalance later.
-    await waitFor(() =>
-      expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'),
-    )
+    // Pulls fail until the node's relay responds. Swarm avoids a node where tasks fail, and does not rebalance later.
+    const probe = ['curl', '-sm', '5', '-o', '/dev/null', '-w', '%{http_code}', `http://${swarmRegistry}/v2/`]
+    await waitFor(() => expect(labScript('exec', 'node4', ...probe)).toBe('401'))
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')
     await waitFor(() =>
-      expect(dockerOn(4, 'exec', containerOf(4, 'shop'), 'cat', '/www/page.txt')).toBe('pushed'),
+      expect(containerOf(4, 'shop'), dockerOn(1, 'service', 'ps', '--no-trunc', 'shop')).not.toBe(''),
     )
+    expect(dockerOn(4, 'exec', containerOf(4, 'shop'), 'cat', '/www/page.txt')).toBe('pushed')
     removeNode4()
     lab = await labApp()
   })
