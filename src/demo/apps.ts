@@ -71,7 +71,10 @@ const buildLines = [
   '[stage-1 3/3] COPY --from=build /app/dist /app',
 ]
 
-/** Simulates building an image and distributing it to the nodes. @returns the image reference */
+/**
+ * Simulates building an image and distributing it to the nodes.
+ * @returns the image reference
+ */
 async function* simulateBuild(
   app: string,
   commit: string,

@@ -12,7 +12,10 @@ export class Clock {
   #now: number
   #order = 0
 
-  /** @param now epoch milliseconds @param speed 2 runs the simulation twice as fast */
+  /**
+   * @param now epoch milliseconds
+   * @param speed 2 runs the simulation twice as fast
+   */
   constructor(now: number, speed = 1) {
     this.#now = now
     this.#speed = speed

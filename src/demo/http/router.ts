@@ -15,7 +15,10 @@ export interface RouteContext {
   /** The values of the path's wildcards. */
   readonly params: readonly string[]
   readonly query: URLSearchParams
-  /** Parses the JSON body. @throws DockerApiError 400 */
+  /**
+   * Parses the JSON body.
+   * @throws DockerApiError 400
+   */
   readonly body: <T>(schema: z.ZodType<T>) => Promise<T>
 }
 

@@ -14,7 +14,10 @@ export interface Rotations {
 const renewal = { first: 800, each: 400, most: 8000, settle: 900 }
 const HOUR_NS = 3600e9
 
-/** POST /swarm/update. @throws DockerApiError 500 "update out of sequence" if `version` is stale */
+/**
+ * POST /swarm/update.
+ * @throws DockerApiError 500 "update out of sequence" if `version` is stale
+ */
 export function updateSwarm(
   cluster: Cluster,
   version: number,

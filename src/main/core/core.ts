@@ -3,7 +3,7 @@ import type { Caller } from '../../shared/contract/index.ts'
 import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
 import type { OpenHost } from './hosts/host.ts'
-import type { LinkDeps } from './endpoints/linkDeps.ts'
+import type { TransportDeps } from './endpoints/transportDeps.ts'
 import { AllNodeLinks } from './nodeLinks/nodeLinkManager.ts'
 import { connectNodes } from './nodeLinks/connectNodes.ts'
 import { findPinnedKeys } from './ssh/pinnedKeys.ts'
@@ -18,7 +18,7 @@ export interface Core {
   /** The caller identity for actions that Swarmdeck starts automatically. */
   readonly self: Caller
   readonly store: Store
-  readonly linkDeps: LinkDeps
+  readonly transportDeps: TransportDeps
   readonly openHost: OpenHost
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
@@ -34,7 +34,7 @@ export async function openCore(
   const store = await openStore(deps)
   const isOnline = deps.isOnline ?? (() => true)
   const wake = new WakeDetector(isOnline, deps.log)
-  const linkDeps: LinkDeps = {
+  const transportDeps: TransportDeps = {
     homeDir: deps.homeDir,
     env: deps.env,
     platform: deps.platform,
@@ -57,19 +57,19 @@ export async function openCore(
       }),
   }
   const lateNodeLinks = lateBinding<AllNodeLinks>('nodeLinks')
-  const clusters = new Clusters(store, linkDeps, lateNodeLinks.get, observers)
+  const clusters = new Clusters(store, transportDeps, lateNodeLinks.get, observers)
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))
     .then(() => clusters.retryMissingSecrets())
     .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
-  const open = openHost(linkDeps)
-  const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, linkDeps }))
+  const open = openHost(transportDeps)
+  const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, transportDeps }))
   const stopConnecting = connectNodes(clusters, nodeLinks)
   return {
     deps,
     self: { via: deps.host, user: deps.user },
     store,
-    linkDeps,
+    transportDeps,
     openHost: open,
     clusters,
     nodeLinks,

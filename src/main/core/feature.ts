@@ -9,7 +9,10 @@ export interface Feature {
   readonly actions?: Partial<ActionTable>
   /** The common action tools that this feature supplies. */
   readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
-  /** Starts the background jobs, which must check the lease themselves. @returns a function that stops them */
+  /**
+   * Starts the background jobs, which must check the lease themselves.
+   * @returns a function that stops them
+   */
   readonly background?: (lease: Lease) => () => void
   /** Called at shutdown, after operations have stopped. Connections stay open until this resolves or times out. */
   readonly close?: () => void | Promise<unknown>

@@ -63,11 +63,17 @@ function saveAsDefaultHost({ localStorage, sessionStorage }: Page): void {
   else localStorage.removeItem(STORAGE_KEY)
 }
 
-/** Saves the page to restore when switching back. @param host null for this computer */
+/**
+ * Saves the page to restore when switching back.
+ * @param host null for this computer
+ */
 export const rememberPage = (host: string | null, path: string): void =>
   sessionStorage.setItem(lastPageKey(host), path)
 
-/** Reloads the window so that no state leaks between instances. @param path defaults to the last page visited on that host */
+/**
+ * Reloads the window so that no state leaks between instances.
+ * @param path defaults to the last page visited on that host
+ */
 export function switchHost(
   host: string | null,
   path = sessionStorage.getItem(lastPageKey(host)) ?? '/',

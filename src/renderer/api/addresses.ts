@@ -49,7 +49,10 @@ export const address = {
   restoreStack: (connectionId: string, stack: string, revision: string) =>
     clusterPath(connectionId, 'stacks', stack, 'history', revision),
   editStack: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack, 'edit'),
-  /** The deploy plan for the repository's latest commit. @param shouldPrune also lists the services to remove */
+  /**
+   * The deploy plan for the repository's latest commit.
+   * @param shouldPrune also lists the services to remove
+   */
   newestPlan: (connectionId: string, stack: string, shouldPrune = false) =>
     `${clusterPath(connectionId, 'stacks', stack, 'edit')}?step=plan&files=newest${shouldPrune ? '&prune=yes' : ''}`,
   /** The form for a stack's repository, branch and path. */

@@ -87,7 +87,10 @@ export const nodeFailureQuery = (client: Client, connectionId: string, id: strin
     refetchInterval: 10_000,
   })
 
-/** Single points of failure. @param services the service count. Large swarms are polled less often. */
+/**
+ * Single points of failure.
+ * @param services the service count. Large swarms are polled less often.
+ */
 export const singlePointsQuery = (client: Client, connectionId: string, services: number) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'singlePoints'],
@@ -217,7 +220,10 @@ export const scheduleQuery = (client: Client, text: string, timeZone: string) =>
     retry: false,
   })
 
-/** How often a rule would have fired. @param rule as JSON */
+/**
+ * How often a rule would have fired.
+ * @param rule as JSON
+ */
 export const rulePreviewQuery = (client: Client, connectionId: string, rule: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'rulePreview', rule],
@@ -226,7 +232,10 @@ export const rulePreviewQuery = (client: Client, connectionId: string, rule: str
     retry: false,
   })
 
-/** Simulates an autoscaling rule against past metrics. @param when the trigger, as JSON */
+/**
+ * Simulates an autoscaling rule against past metrics.
+ * @param when the trigger, as JSON
+ */
 export const loadPreviewQuery = (
   client: Client,
   connectionId: string,

@@ -11,7 +11,10 @@ export interface DialogControl {
 
 let dialogCount = 0
 
-/** @param title the initial title @param size the width in pixels */
+/**
+ * @param title the initial title
+ * @param size the width in pixels
+ */
 export function openDialog(title: string, content: (control: DialogControl) => ReactNode, size = 520): void {
   dialogCount += 1
   const modalId = `dialog-${dialogCount}`

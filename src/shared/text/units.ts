@@ -10,7 +10,10 @@ const durationUnits: Readonly<Record<string, number>> = {
   h: 3600e9,
 }
 
-/** Parses a Go duration such as `1m30s` or `500ms`. @returns nanoseconds, or null if invalid */
+/**
+ * Parses a Go duration such as `1m30s` or `500ms`.
+ * @returns nanoseconds, or null if invalid
+ */
 export function parseDuration(text: string): number | null {
   const trimmed = text.trim()
   if (trimmed === '0') return 0
@@ -45,7 +48,10 @@ const byteUnits: Readonly<Record<string, number>> = {
   t: 1024 ** 4,
 }
 
-/** Parses sizes in binary units as the docker CLI does: `512m`, `1.5GiB`, `64MB`. @returns bytes, or null */
+/**
+ * Parses sizes in binary units as the docker CLI does: `512m`, `1.5GiB`, `64MB`.
+ * @returns bytes, or null
+ */
 export function parseBytes(text: string): number | null {
   const match = /^(\d+(?:\.\d+)?)\s*([kmgt]?)(?:i?b)?$/i.exec(text.trim())
   if (match === null) return null
@@ -65,7 +71,10 @@ export function formatPreciseBytes(bytes: number): string {
   return `${text} ${units[unit] ?? ''}`
 }
 
-/** Parses cores such as `0.5` or `2`. @returns nano-CPUs, or null */
+/**
+ * Parses cores such as `0.5` or `2`.
+ * @returns nano-CPUs, or null
+ */
 export function parseCpus(text: string): number | null {
   const trimmed = text.trim()
   if (!/^\d+(?:\.\d{1,9})?$/.test(trimmed)) return null

@@ -1,10 +1,10 @@
 // Test helpers for connection dependencies with an isolated home directory, and for hosts on a test SSH server.
-import type { LinkDeps } from '../../main/core/endpoints/linkDeps.ts'
+import type { TransportDeps } from '../../main/core/endpoints/transportDeps.ts'
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
 
-export const localDeps = (folder: string): LinkDeps => ({
+export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
   // Tests use the local shell as the shell of a node, which Swarmdeck allows only on Linux.

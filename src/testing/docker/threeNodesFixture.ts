@@ -128,7 +128,7 @@ export async function createThreeNodes(): Promise<ThreeNodes> {
   function startLinks(): AllNodeLinks {
     return new AllNodeLinks({
       store,
-      linkDeps: localDeps(folder),
+      transportDeps: localDeps(folder),
       clusters: {
         all: () => fixture.ids.map((each) => ({ id: each })),
         route: () => ({ nodeId: fixture.snapshot?.info?.nodeId ?? null, other: null, ...fixture.route }),

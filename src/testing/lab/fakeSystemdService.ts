@@ -1,6 +1,9 @@
 // Shell scripts that simulate Swarmdeck's systemd service on a lab host, which has no systemd.
 
-/** Writes the service's files and starts its process. @param program the path of the server's entry point */
+/**
+ * Writes the service's files and starts its process.
+ * @param program the path of the server's entry point
+ */
 export const startService = (program: string): string => `
 set -e
 mkdir -p /var/lib/swarmdeck /etc/systemd/system ~/.ssh

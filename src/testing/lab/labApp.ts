@@ -43,7 +43,10 @@ export const labApp = (
     deps,
   )
 
-/** Like `labApp`, for any endpoint. @param keys the host keys to trust */
+/**
+ * Like `labApp`, for any endpoint.
+ * @param keys the host keys to trust
+ */
 export async function connectTestApp(
   endpointOf: () => EndpointInput,
   keys: () => ReadonlyArray<{ readonly host: string; readonly port: number; readonly key: string }>,

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { endpoint, type EndpointInput, type SshEndpoint } from '../../shared/model/connection.ts'
 import { trustHostKey } from '../../main/core/ssh/hostKeys.ts'
-import type { LinkDeps } from '../../main/core/endpoints/linkDeps.ts'
+import type { TransportDeps } from '../../main/core/endpoints/transportDeps.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 
 export const lab = process.env['SWARMDECK_LAB'] ?? ''
@@ -57,7 +57,7 @@ export function hostKeyOfNode(node: number): string {
 }
 
 /** A fresh home and data folder in which the keys of these nodes are trusted. */
-export async function labDeps(trusted: readonly number[] = [1, 2, 3]): Promise<LinkDeps> {
+export async function labDeps(trusted: readonly number[] = [1, 2, 3]): Promise<TransportDeps> {
   const deps = localDeps(mkdtempSync(join(tmpdir(), 'swarmdeck-lab-')))
   for (const node of trusted)
     for (const port of [22, 2222])

@@ -44,10 +44,10 @@ export async function startSetupInstance(
     },
     log: () => {},
   })
-  const linkDeps = { ...localDeps(folder), dataDir }
-  const clusters = new Clusters(store, linkDeps)
-  const open = openHost(linkDeps)
-  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, linkDeps })
+  const transportDeps = { ...localDeps(folder), dataDir }
+  const clusters = new Clusters(store, transportDeps)
+  const open = openHost(transportDeps)
+  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, transportDeps })
   const setups = new Setups({
     table: setupTable(store.database, () => {}),
     secrets: store.secrets,

@@ -88,7 +88,10 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
 /** The folder that `addExport` uses. It is outside the NFSv4 root export, so its exports require NFSv3. */
 const EXTRA_EXPORTS = '/srv/extra'
 
-/** Exports a new, empty file system of 32 MiB until the next `cleanVm`. @returns its path */
+/**
+ * Exports a new, empty file system of 32 MiB until the next `cleanVm`.
+ * @returns its path
+ */
 export function addExport(name: string, options: string): string {
   const path = `${EXTRA_EXPORTS}/${name}`
   const fsid = randomInt(100, 1_000_000)

@@ -2,8 +2,8 @@ import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { getDrainStatus, followDrain } from './followDrain.ts'
-import { getRemovalStatus } from './followRemoval.ts'
+import { getDrainStatus, watchDrain } from './watchDrain.ts'
+import { getRemovalStatus } from './watchRemoval.ts'
 import { follow } from './follow.ts'
 import { merge, operationChanges } from '../../features/operations/operationChanges.ts'
 import type { FollowStatus } from './follower.ts'
@@ -101,7 +101,7 @@ test('a drain names the jobs that it does not stop', async () => {
     if (path === '/services') return { body: [{ ID: 'j', Spec: { Name: 'backup' } }] }
     return { body: { ID: 'n3', Spec: { Availability: 'drain' }, Description: { Hostname: 'node3' } } }
   })
-  const drain = followDrain('n3')
+  const drain = watchDrain('n3')
   const look = () => drain.poll(fake.engine, new Map(), new AbortController().signal)
   expect((await look()).detail).toBe('1 task is still on node3; waiting for job backup to finish')
   await look()

@@ -3,11 +3,11 @@ import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts
 import type { Engine } from '../docker/engine.ts'
 import type { FollowPlan } from './acceptedAction.ts'
 import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './timeouts.ts'
-import { followCaRotation } from './followCaRotation.ts'
-import { followDrain } from './followDrain.ts'
-import { followRemoval } from './followRemoval.ts'
-import { followRole } from './followRole.ts'
-import { followService } from './followService.ts'
+import { watchCaRotation } from './watchCaRotation.ts'
+import { watchDrain } from './watchDrain.ts'
+import { watchRemoval } from './watchRemoval.ts'
+import { watchRoleChange } from './watchRoleChange.ts'
+import { watchServiceUpdate } from './watchServiceUpdate.ts'
 import { StallTimer, type Follower, type Nodes, type FollowStatus } from './follower.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -97,17 +97,17 @@ export const isTransientError = (error: unknown): boolean =>
 function createFollower(plan: PolledPlan, name: string): Follower {
   switch (plan.kind) {
     case 'serviceConverges':
-      return followService(plan.serviceId, plan.rollback)
+      return watchServiceUpdate(plan.serviceId, plan.rollback)
     case 'jobEnds':
-      return followService(plan.serviceId, false, { asJob: true })
+      return watchServiceUpdate(plan.serviceId, false, { asJob: true })
     case 'tasksGone':
-      return followRemoval(plan.serviceId, name)
+      return watchRemoval(plan.serviceId, name)
     case 'nodeDrains':
-      return followDrain(plan.nodeId)
+      return watchDrain(plan.nodeId)
     case 'roleSettles':
-      return followRole(plan.nodeId, plan.role, plan.connected)
+      return watchRoleChange(plan.nodeId, plan.role, plan.connected)
     case 'caRotates':
-      return followCaRotation(plan.round, plan.issuerBefore)
+      return watchCaRotation(plan.round, plan.issuerBefore)
     default:
       return assertNever(plan)
   }

@@ -439,7 +439,10 @@ const persistentFailureError = (error: AppError): AppError =>
     { hint: error.hint, cause: error, ...(error.details === undefined ? {} : { details: error.details }) },
   )
 
-/** Polls until the change finishes. @returns the final status, or null if the user stopped the operation */
+/**
+ * Polls until the change finishes.
+ * @returns the final status, or null if the user stopped the operation
+ */
 export async function* watch(
   tools: StepTools,
   signal: AbortSignal,

@@ -2,8 +2,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import { getDrainStatus } from './followDrain.ts'
-import { getRemovalStatus } from './followRemoval.ts'
+import { getDrainStatus } from './watchDrain.ts'
+import { getRemovalStatus } from './watchRemoval.ts'
 import type { FollowStatus } from './follower.ts'
 import { retryRequest, runToEnd, watch } from './steps.ts'
 
@@ -16,7 +16,10 @@ const waiting: FollowStatus = { state: 'running', progress: null, detail: 'Waiti
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
 
-/** Each poll takes a minute. @returns the error and the minute in which it was thrown */
+/**
+ * Each poll takes a minute.
+ * @returns the error and the minute in which it was thrown
+ */
 async function timeOut(work: (poll: () => number) => AsyncGenerator<unknown, unknown>) {
   let minute = 0
   const poll = (): number => {

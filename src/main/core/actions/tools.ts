@@ -36,7 +36,10 @@ export interface ActionTools {
   /** The password saved with a CIFS share profile. */
   sharePassword(profileId: string): string | null
   readonly stackFile: StackFileTools
-  /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if undefined */
+  /**
+   * Nodes that do not respond are missing from the result.
+   * @param nodeIds all nodes if undefined
+   */
   findVolumes(
     names: readonly string[],
     nodeIds: readonly string[] | undefined,
@@ -56,7 +59,10 @@ export interface ActionTools {
   readonly replicaJournal: ReplicaJournal
   /** Throws `data.atRisk` if the changes endanger data. For actions whose changes are not known in advance. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
-  /** Updates backup rules after a volume has moved. @returns the names of the changed rules */
+  /**
+   * Updates backup rules after a volume has moved.
+   * @returns the names of the changed rules
+   */
   readonly followMove: (move: DataMove) => readonly string[]
   /** Set if an automation rule started the action. */
   readonly imageRule?: ImageRule
@@ -75,7 +81,10 @@ export interface StackFileTools {
     body: PreviewBody,
     stale?: StaleFileWarning,
   ): Promise<PreviewBody>
-  /** Call before the service changes. @returns a function that writes the file, and reports failures as warnings */
+  /**
+   * Call before the service changes.
+   * @returns a function that writes the file, and reports failures as warnings
+   */
   prepareWrite(
     context: ActionContext,
     request: StackFileRequest,

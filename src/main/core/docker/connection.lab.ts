@@ -10,7 +10,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { EngineConnection } from './connection.ts'
 import { defaultHeartbeatTiming } from './heartbeat.ts'
 import { parseHostKey, trustHostKey } from '../ssh/hostKeys.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { testConnection } from './testConnection.ts'
 import {
   addressOfNode,
@@ -28,7 +28,7 @@ const fingerprintOf = (node: number): string =>
 describe.skipIf(!hasLab)('connections to the lab', () => {
   let home = ''
   let logged: string[] = []
-  let deps: LinkDeps
+  let deps: TransportDeps
   const open: EngineConnection[] = []
 
   beforeEach(async () => {

@@ -7,7 +7,7 @@ import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { endpoint, type LinkState } from '../../../shared/model/connection.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { EngineConnection } from './connection.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -36,7 +36,7 @@ const stop = () =>
     engine.server.closeAllConnections()
   })
 function connection(
-  overrides: Partial<LinkDeps> = {},
+  overrides: Partial<TransportDeps> = {},
   target: unknown = { kind: 'local', socket },
   connectedBefore = false,
 ): EngineConnection {
@@ -221,7 +221,7 @@ it('starts the demo engine and stops it when the connection closes', async () =>
   await start()
   const sizes: unknown[] = []
   let stopped = 0
-  const startDemo: LinkDeps['startDemo'] = (size) => {
+  const startDemo: TransportDeps['startDemo'] = (size) => {
     sizes.push(size)
     return Promise.resolve({ socketPath: socket, close: () => Promise.resolve(void (stopped += 1)) })
   }

@@ -6,15 +6,15 @@ import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { backoffMs, isWorthRetrying } from './backoff.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from './engine.ts'
-import type { EngineLink } from './engineLink.ts'
+import type { EngineLink } from './engineTransport.ts'
 import { startHeartbeat } from './heartbeat.ts'
-import type { LinkDeps, AuthPrompt } from '../endpoints/linkDeps.ts'
+import type { TransportDeps, AuthPrompt } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { attributeToOffline } from './offline.ts'
 import { openLink } from './openLink.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
-export type { LinkDeps } from '../endpoints/linkDeps.ts'
+export type { TransportDeps } from '../endpoints/transportDeps.ts'
 
 /** After a wake or network change, restart attempts older than this, which probably used the old network. */
 const STALE_ATTEMPT_MS = 2_000
@@ -22,7 +22,7 @@ const STALE_ATTEMPT_MS = 2_000
 export class EngineConnection {
   readonly #endpoint: Endpoint
   readonly #secrets: EndpointSecrets
-  readonly #deps: LinkDeps
+  readonly #deps: TransportDeps
   readonly #listeners = new Set<(state: LinkState) => void>()
   #state: LinkState = { state: 'idle' }
   #link: EngineLink | null = null
@@ -42,7 +42,7 @@ export class EngineConnection {
   constructor(options: {
     endpoint: Endpoint
     secrets: EndpointSecrets
-    deps: LinkDeps
+    deps: TransportDeps
     /** True if the connection worked in an earlier run of Swarmdeck. A failure may then mean Docker is starting. */
     connectedBefore?: boolean
   }) {

@@ -8,10 +8,10 @@ import {
 } from '../../../shared/model/connection.ts'
 import { readDockerContexts, readDockerHost } from './dockerContexts.ts'
 import { addressOf, parseSshTarget } from '../endpoints/endpoint.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { configuredOptions, listNamedHosts, getOsUsername } from '../ssh/sshConfig.ts'
 
-type DiscoveryDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
+type DiscoveryDeps = Pick<TransportDeps, 'homeDir' | 'env' | 'platform'>
 type SavedAs = (endpoint: Endpoint) => string | null
 
 /**

@@ -6,10 +6,10 @@ import { z } from 'zod'
 import { endpoint as endpointSchema, type Endpoint } from '../../../shared/model/connection.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 import { parseSshTarget } from '../endpoints/endpoint.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { configuredOptions, getOsUsername } from '../ssh/sshConfig.ts'
 
-type ContextDeps = Pick<LinkDeps, 'homeDir' | 'env'>
+type ContextDeps = Pick<TransportDeps, 'homeDir' | 'env'>
 
 const metaRecord = z.object({
   Name: z.string().min(1),

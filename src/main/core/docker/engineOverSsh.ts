@@ -4,10 +4,10 @@ import type { LinkVia, SshEndpoint } from '../../../shared/model/connection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { ChannelSocket, CommandEnded } from '../ssh/channelSocket.ts'
 import { hopName, DEFAULT_DOCKER_SOCKET } from '../endpoints/endpoint.ts'
-import { createEngineLink, type EngineLink } from './engineLink.ts'
-import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
+import { createEngineLink, type EngineLink } from './engineTransport.ts'
+import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { SshLink } from './sshLink.ts'
+import { SshLink } from './sshTransport.ts'
 
 /**
  * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio uses one. That leaves 8 for requests,
@@ -24,7 +24,7 @@ const MAX_SESSIONS_WHEN_SHARED = 3
 export async function openSsh(
   endpoint: SshEndpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
 ): Promise<EngineLink> {
   const ssh = await SshLink.open(endpoint, secrets, deps, attempt)
@@ -60,7 +60,7 @@ export async function openSsh(
 export async function connectEngineOverSsh(
   ssh: SshLink,
   endpoint: SshEndpoint,
-  deps: Pick<LinkDeps, 'log'>,
+  deps: Pick<TransportDeps, 'log'>,
   attempt: Pick<Attempt, 'signal' | 'onStep'>,
   sessions: number,
 ): Promise<EngineLink> {

@@ -73,5 +73,8 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 
 const anyList = list(z.unknown())
 
-/** Docker may return null for an empty list. @throws AppError `engine.failed` */
+/**
+ * Docker may return null for an empty list.
+ * @throws AppError `engine.failed`
+ */
 export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

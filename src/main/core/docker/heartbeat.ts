@@ -1,7 +1,7 @@
 // Pings Docker regularly and reports the connection as dead if neither a response nor any other data arrives.
 import { AppError } from '../../../shared/errors.ts'
-import type { EngineLink } from './engineLink.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { EngineLink } from './engineTransport.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -37,7 +37,7 @@ export function startHeartbeat(
   {
     timing = defaultHeartbeatTiming,
     onResume,
-  }: { readonly timing?: HeartbeatTiming; readonly onResume?: LinkDeps['onResume'] } = {},
+  }: { readonly timing?: HeartbeatTiming; readonly onResume?: TransportDeps['onResume'] } = {},
 ): () => void {
   const stopped = new AbortController()
   const stop = (): void => {

@@ -10,7 +10,10 @@ export class JsonArrayParser {
   #inString = false
   #escaped = false
 
-  /** Returns the items that this chunk completes. @throws SyntaxError if they are not valid JSON */
+  /**
+   * Returns the items that this chunk completes.
+   * @throws SyntaxError if they are not valid JSON
+   */
   add(chunk: Buffer): unknown[] {
     const end = this.#findLastSeparator(chunk)
     if (end < 0) {
@@ -23,7 +26,10 @@ export class JsonArrayParser {
     return items
   }
 
-  /** Returns the remaining items, or the whole value if it is not an array. @throws SyntaxError */
+  /**
+   * Returns the remaining items, or the whole value if it is not an array.
+   * @throws SyntaxError
+   */
   end(): unknown {
     const text = Buffer.concat(this.#rest).toString('utf8')
     const value: unknown = JSON.parse(text.startsWith(',') ? `[${text.slice(1)}` : text)

@@ -2,19 +2,19 @@ import http from 'node:http'
 import net from 'node:net'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
-import { LinkAgent } from './linkAgent.ts'
+import { TransportAgent } from './transportAgent.ts'
 import { compareApi, negotiate, MAX_API_VERSION, selectApiVersion, ping } from './negotiateApiVersion.ts'
 
 const servers: net.Server[] = []
 afterEach(() => {
   for (const server of servers.splice(0)) server.close()
 })
-async function agentFor(server: net.Server): Promise<LinkAgent> {
+async function agentFor(server: net.Server): Promise<TransportAgent> {
   servers.push(server.listen(0, '127.0.0.1'))
   await once(server, 'listening')
   const address = server.address()
   const port = typeof address === 'object' && address ? address.port : 0
-  return new LinkAgent(() => net.connect(port, '127.0.0.1'))
+  return new TransportAgent(() => net.connect(port, '127.0.0.1'))
 }
 const respondingWith = (body: string, status = 200) =>
   agentFor(http.createServer((_request, response) => response.writeHead(status).end(body)))

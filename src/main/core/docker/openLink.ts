@@ -2,13 +2,13 @@ import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshEndpoint } from '../../../shared/model/connection.ts'
 import { runAttempt, type AttemptOptions } from './connectionAttempt.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
-import type { EngineLink } from './engineLink.ts'
-import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { EngineLink } from './engineTransport.ts'
+import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { openLocalConnection } from './localLink.ts'
+import { openLocalConnection } from './localTransport.ts'
 import { openSsh } from './engineOverSsh.ts'
-import { SshLink } from './sshLink.ts'
-import { openTlsConnection } from './tlsLink.ts'
+import { SshLink } from './sshTransport.ts'
+import { openTlsConnection } from './tlsTransport.ts'
 
 /**
  * Connects, authenticates, locates the engine and negotiates the API version.
@@ -18,7 +18,7 @@ import { openTlsConnection } from './tlsLink.ts'
 export async function openLink(
   endpoint: Endpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
   options: AttemptOptions,
 ): Promise<EngineLink> {
   return runAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
@@ -26,11 +26,14 @@ export async function openLink(
   )
 }
 
-/** Like openLink, but opens only SSH, for a server that may not have Docker. @throws AppError ssh.*, timeout */
+/**
+ * Like openLink, but opens only SSH, for a server that may not have Docker.
+ * @throws AppError ssh.*, timeout
+ */
 export function openSshLink(
   endpoint: SshEndpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
   options: AttemptOptions,
 ): Promise<SshLink> {
   return runAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
@@ -41,7 +44,7 @@ export function openSshLink(
 async function open(
   endpoint: Endpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
 ): Promise<EngineLink> {
   switch (endpoint.kind) {

@@ -6,7 +6,7 @@ import Dockerode from 'dockerode'
 import { afterEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { createDockerClient } from './dockerClient.ts'
-import { LinkAgent } from './linkAgent.ts'
+import { TransportAgent } from './transportAgent.ts'
 import { engineRequest } from './engineRequest.ts'
 import { requestJson } from './readRequests.ts'
 
@@ -72,7 +72,7 @@ it('recovers from a Docker restart regardless of the number of pooled sockets', 
   await new Promise<void>((resolve) => {
     server.listen(socketPath, resolve)
   })
-  const agent = new LinkAgent(() => connect(socketPath))
+  const agent = new TransportAgent(() => connect(socketPath))
   cleanups.push(() => {
     agent.destroy()
     for (const socket of all) socket.destroy()

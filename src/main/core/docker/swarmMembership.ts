@@ -81,7 +81,10 @@ const infoRecord = z.object({
 })
 const tokensRecord = z.object({ JoinTokens: z.object({ Worker: text, Manager: text }).nullish() })
 
-/** GET /info. @throws AppError `link.lost`, `docker.*`, `timeout`, `cancelled` */
+/**
+ * GET /info.
+ * @throws AppError `link.lost`, `docker.*`, `timeout`, `cancelled`
+ */
 export async function readMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
   const raw = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
   const { ID, Name, Swarm } = parseRecord(infoRecord, raw, 'system information')
@@ -222,7 +225,10 @@ export async function leaveSwarm(
   }
 }
 
-/** Requires a manager. The token is a secret. @throws AppError `swarm.*` */
+/**
+ * Requires a manager. The token is a secret.
+ * @throws AppError `swarm.*`
+ */
 export async function readJoinToken(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<string> {
   const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const tokens = parseRecord(tokensRecord, raw, 'the swarm').JoinTokens

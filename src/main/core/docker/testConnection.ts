@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest, Endpoint } from '../../../shared/model/connection.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openLink } from './openLink.ts'
 import { toAppError } from './toAppError.ts'
@@ -26,7 +26,7 @@ const infoRecord = z.object({
 export async function testConnection(
   endpoint: Endpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
   signal: AbortSignal,
 ): Promise<ConnectionTest> {
   const link = await openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null })

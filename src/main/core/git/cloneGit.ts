@@ -118,7 +118,8 @@ const isPlainFolder = async (url: string): Promise<boolean> =>
 
 /**
  * Commits the current contents of a plain folder to a temporary repository, honoring its .gitignore. The same files
- * always produce the same commit. @returns the repository's path
+ * always produce the same commit.
+ * @returns the repository's path
  */
 async function snapshotFolder(
   folder: string,

@@ -9,7 +9,8 @@ import { validateGitAddress, gitServerOf, isLocalRepository } from './gitAddress
 import { readGitIndex, type GitIndex } from './gitIndex.ts'
 
 /**
- * @param root the real path of the clone @param url the URL it was cloned from
+ * @param root the real path of the clone
+ * @param url the URL it was cloned from
  * @returns the indexes of the submodules
  * Errors: `git.*`, naming the submodule or file that could not be fetched.
  */

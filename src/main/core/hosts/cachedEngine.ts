@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { EngineLink } from '../docker/engineLink.ts'
+import type { EngineLink } from '../docker/engineTransport.ts'
 import { SharedResource } from './sharedResource.ts'
 
 const PING_TIMEOUT_MS = 4000

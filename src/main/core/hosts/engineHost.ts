@@ -9,7 +9,7 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openLink } from '../docker/openLink.ts'
 import { hostAddress } from './address.ts'
@@ -28,7 +28,7 @@ export class EngineHost implements Host {
   readonly address: string
   readonly #shell: Shell | AppError
   readonly #engine: CachedEngine
-  readonly #env: LinkDeps['env']
+  readonly #env: TransportDeps['env']
   /** Whether the engine runs directly on this computer; null until it has responded. */
   #isNode: boolean | null
   #closed = false
@@ -36,7 +36,7 @@ export class EngineHost implements Host {
   constructor(
     endpoint: Endpoint,
     secrets: EndpointSecrets,
-    deps: LinkDeps,
+    deps: TransportDeps,
     rejectedPasswords: RejectedPasswords,
   ) {
     this.address = hostAddress(endpoint)
@@ -152,7 +152,7 @@ const createClosedError = (): AppError => new AppError('cancelled', 'The connect
 async function startLocalCommand(
   command: ShellCommand,
   signal: AbortSignal,
-  env: LinkDeps['env'],
+  env: TransportDeps['env'],
 ): Promise<RunningCommand> {
   signal.throwIfAborted()
   const child = startProcess(['/bin/sh', ...command.args], { env })

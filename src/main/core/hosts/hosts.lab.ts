@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Endpoint } from '../../../shared/model/connection.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import type { Host } from './host.ts'
 import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -20,7 +20,7 @@ const apiVersion = (): string =>
 const processes = (node: number): string => labScript('exec', `node${node}`, 'ps', '-eww', '-o', 'args')
 
 describe.skipIf(!hasLab)('a lab host', () => {
-  let deps: LinkDeps
+  let deps: TransportDeps
   const open: Host[] = []
   beforeEach(async () => {
     deps = await labDeps()

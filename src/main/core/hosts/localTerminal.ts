@@ -7,13 +7,13 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { startProcess } from '../platform/processes.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { HostTerminal } from './host.ts'
 
 export async function openLocalTerminal(
   argv: readonly string[],
   { cols, rows }: TerminalSize,
-  env: LinkDeps['env'],
+  env: TransportDeps['env'],
 ): Promise<HostTerminal> {
   if (process.platform !== 'linux') throw createUnavailableError()
   const line = `stty rows ${rows} cols ${cols}; exec /bin/sh ${argv.map(shellQuote).join(' ')}`

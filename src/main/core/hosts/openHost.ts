@@ -1,5 +1,5 @@
 import { assertNever } from '../../../shared/errors.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { OpenHost } from './host.ts'
 import { EngineHost } from './engineHost.ts'
 import { SshHost } from './sshHost.ts'
@@ -9,7 +9,7 @@ import { RejectedPasswords } from './sudoPassword.ts'
  * Returns a factory for hosts, which connect lazily. A login that requires a prompt, such as a one-time code,
  * reuses an already authenticated session. Without one it fails with `ssh.secretNeeded`.
  */
-export function openHost(deps: LinkDeps): OpenHost {
+export function openHost(deps: TransportDeps): OpenHost {
   const rejectedPasswords = new RejectedPasswords()
   return (endpoint, secrets, getPrompter = () => null) => {
     switch (endpoint.kind) {

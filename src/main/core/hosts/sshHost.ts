@@ -5,7 +5,7 @@ import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { PromptUser, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { PromptUser, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openSshLink } from '../docker/openLink.ts'
 import { hostAddress } from './address.ts'
@@ -30,7 +30,7 @@ export class SshHost implements Host {
   constructor(
     endpoint: SshEndpoint,
     secrets: EndpointSecrets,
-    deps: LinkDeps,
+    deps: TransportDeps,
     options: { rejectedPasswords: RejectedPasswords; getPrompter?: () => PromptUser | null; idleMs?: number },
   ) {
     this.address = hostAddress(endpoint)

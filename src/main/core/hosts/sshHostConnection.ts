@@ -7,9 +7,9 @@ import { runAttempt } from '../docker/connectionAttempt.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import { startHeartbeat } from '../docker/heartbeat.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { connectEngineOverSsh } from '../docker/engineOverSsh.ts'
-import type { SshLink } from '../docker/sshLink.ts'
+import type { SshLink } from '../docker/sshTransport.ts'
 import type { ShellCommand } from './shellCommand.ts'
 import type { RunningCommand } from './createShell.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
@@ -49,8 +49,8 @@ export class SshHostConnection {
   readonly #engine: CachedEngine
   readonly #onDrain: () => void
   readonly #idleMs: number
-  readonly #log: LinkDeps['log']
-  readonly #onResume: LinkDeps['onResume']
+  readonly #log: TransportDeps['log']
+  readonly #onResume: TransportDeps['onResume']
   readonly #stopIdleCheck: () => void
   #stopHeartbeat = (): void => {}
   /** Aborts when the host stops responding. */
@@ -72,7 +72,7 @@ export class SshHostConnection {
    * @param onDrain called once, when the connection stops accepting new work
    * @param idleMs how long the connection stays open after its last use
    */
-  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onDrain: () => void, idleMs: number) {
+  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: TransportDeps, onDrain: () => void, idleMs: number) {
     this.#ssh = ssh
     this.#endpoint = endpoint
     this.#onDrain = onDrain
@@ -180,7 +180,10 @@ export class SshHostConnection {
     }
   }
 
-  /** Returns the engine after checking that it responds. @throws AppError docker.* */
+  /**
+   * Returns the engine after checking that it responds.
+   * @throws AppError docker.*
+   */
   async engine(signal: AbortSignal): Promise<Engine> {
     const done = this.#use()
     try {

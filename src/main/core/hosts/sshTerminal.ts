@@ -1,7 +1,7 @@
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import type { SshLink } from '../docker/sshLink.ts'
+import type { SshLink } from '../docker/sshTransport.ts'
 import type { HostTerminal } from './host.ts'
 
 /**

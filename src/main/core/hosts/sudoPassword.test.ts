@@ -46,7 +46,10 @@ const readAttempts = (): string[] =>
     ? readFileSync(join(folder, 'tried'), 'utf8').split('\n').slice(0, -1)
     : []
 
-/** @param password the password that sudo accepts @param sudo the password that Swarmdeck sends */
+/**
+ * @param password the password that sudo accepts
+ * @param sudo the password that Swarmdeck sends
+ */
 function shellWith(password: string, sudo: string | null): Promise<Shell> {
   writeFileSync(join(folder, 'password'), password)
   const deps = {

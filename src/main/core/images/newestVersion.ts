@@ -20,7 +20,10 @@ const ALPINE = /(?<=-alpine)\d+(?:\.\d+)*/
 const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
 const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
 
-/** Null for `latest`, `stable`, dates such as `20240101`, and commits. @param path the repository, such as `library/postgres` */
+/**
+ * Null for `latest`, `stable`, dates such as `20240101`, and commits.
+ * @param path the repository, such as `library/postgres`
+ */
 function parseVersion(tag: string, path = ''): Version | null {
   // A PostGIS tag such as `16-3.4` is the PostgreSQL version followed by the PostGIS version.
   const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null

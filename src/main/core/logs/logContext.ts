@@ -43,7 +43,10 @@ export interface LogContext {
 export const findNodeEngine = ({ nodeEngines }: LogContext, { nodeId }: Task): Engine | null =>
   (nodeId === null ? null : nodeEngines?.get(nodeId)) ?? null
 
-/** Resolves names and ids. @throws AppError `engine.notFound` */
+/**
+ * Resolves names and ids.
+ * @throws AppError `engine.notFound`
+ */
 export async function findTarget(
   engine: Engine,
   target: LogQuery['target'],

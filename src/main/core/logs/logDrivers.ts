@@ -31,7 +31,10 @@ const taskRecord = z.object({ Spec: z.object({ LogDriver: driverRecord }) })
 const swarmRecord = z.object({ Spec: z.object({ TaskDefaults: z.object({ LogDriver: driverRecord }) }) })
 const infoRecord = z.object({ LoggingDriver: z.string(), Swarm: z.object({ NodeID: z.string() }) })
 
-/** Null if the service uses the default driver. @param raw the service as Docker returns it */
+/**
+ * Null if the service uses the default driver.
+ * @param raw the service as Docker returns it
+ */
 export const driverOfService = (raw: unknown): LogDriver | null =>
   serviceRecord.safeParse(raw).data?.Spec.TaskTemplate.LogDriver ?? null
 export const driverOfTask = (raw: unknown): LogDriver | null =>
@@ -64,7 +67,10 @@ const supportsDualLogging = (version: string): boolean => {
   return major > 20 || (major === 20 && minor >= 10)
 }
 
-/** Returns null if the logs are readable. @param nodes the nodes that run the service's tasks */
+/**
+ * Returns null if the logs are readable.
+ * @param nodes the nodes that run the service's tasks
+ */
 export function findLogDriverProblem(
   { name, options }: LogDriver,
   service: { readonly name: string; readonly stack: string | null },

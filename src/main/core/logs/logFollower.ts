@@ -328,7 +328,10 @@ export class LogFollower {
     if (this.#target.kind === 'task' && only !== undefined && this.#finished.has(only.id)) this.#end()
   }
 
-  /** Reads the lines after the task's last delivered line. @returns a note if lines are missing */
+  /**
+   * Reads the lines after the task's last delivered line.
+   * @returns a note if lines are missing
+   */
   async #readRest(
     engine: Engine,
     task: Task,

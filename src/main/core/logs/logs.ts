@@ -115,7 +115,10 @@ async function connectToNodes(
   return engines
 }
 
-/** Finds services whose log driver prevents reading. @param isEmpty true if no lines were read; the default driver is then checked too */
+/**
+ * Finds services whose log driver prevents reading.
+ * @param isEmpty true if no lines were read; the default driver is then checked too
+ */
 async function findUnreadable(
   engine: Engine,
   context: LogContext,

@@ -30,7 +30,10 @@ const MAX_CLOCK_SKEW_MS = 300_000
 /** Docker's `tail` counts each piece of a long line. Requesting this many extra keeps the first line complete. */
 const EXTRA_TAIL_PIECES = MAX_LINE_BYTES / PIECE_BYTES
 
-/** Records every line in `seen`. A failure of one task becomes a note. @throws AppError `link.lost`, `cancelled` */
+/**
+ * Records every line in `seen`. A failure of one task becomes a note.
+ * @throws AppError `link.lost`, `cancelled`
+ */
 export async function* readHistory(
   engine: Engine,
   context: LogContext,

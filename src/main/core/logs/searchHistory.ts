@@ -27,7 +27,10 @@ export interface SearchedCluster {
 
 type SearchCriteria = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
 
-/** Ends once all nodes were searched. @throws AppError `engine.notFound`, `link.lost` */
+/**
+ * Ends once all nodes were searched.
+ * @throws AppError `engine.notFound`, `link.lost`
+ */
 export async function* searchHistory(
   cluster: SearchedCluster,
   query: Pick<LogSearchQuery, 'target' | 'holds' | 'matchCase' | 'since'>,
@@ -168,7 +171,10 @@ function parseMatch(line: string, tasks: readonly Task[]): Line | null {
   }
 }
 
-/** Reads all lines through the manager and adds the matches to `found`. @returns a note if lines are missing */
+/**
+ * Reads all lines through the manager and adds the matches to `found`.
+ * @returns a note if lines are missing
+ */
 async function searchTask(
   engine: Engine,
   task: Task,

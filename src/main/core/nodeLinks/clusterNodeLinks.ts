@@ -5,7 +5,7 @@ import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeLink.ts'
 import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
@@ -34,7 +34,7 @@ export interface ClusterNodeLinksDeps {
   readonly table: NodeLinkTable
   readonly secrets: Secrets
   readonly openHost: OpenHost
-  readonly linkDeps: LinkDeps
+  readonly transportDeps: TransportDeps
   /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
   route(): CurrentRoute
   snapshot(): NodesSnapshot | null
@@ -85,7 +85,7 @@ export class ClusterNodeLinks {
     this.#known = new KnownNodes(deps.connectionId, deps.table)
     this.#customRoutes = new CustomRoutes(deps.connectionId, this.#known, deps.secrets)
     this.#routes = new NodeRoutes({
-      linkDeps: deps.linkDeps,
+      transportDeps: deps.transportDeps,
       route: () => deps.route(),
       connected: () => this.#savedNode(),
       customRoutes: this.#customRoutes,

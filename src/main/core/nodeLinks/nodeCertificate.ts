@@ -25,7 +25,10 @@ export async function readNodeCertificate(
   return parseCertificateDates(stdout, path)
 }
 
-/** @param pem a certificate chain that starts with the node's certificate @param path used in error messages */
+/**
+ * @param pem a certificate chain that starts with the node's certificate
+ * @param path used in error messages
+ */
 export function parseCertificateDates(pem: string, path: string): CertificateDates {
   try {
     const certificate = new X509Certificate(pem)

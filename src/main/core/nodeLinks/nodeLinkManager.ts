@@ -4,7 +4,7 @@ import { watchChanges } from '../jobs/watchChanges.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import type { Store } from '../store/store.ts'
@@ -25,7 +25,7 @@ export class AllNodeLinks implements NodeLinks {
   readonly #clusters: LinkedClusters
   readonly #store: Pick<Store, 'database' | 'secrets'>
   readonly #openHost: OpenHost
-  readonly #linkDeps: LinkDeps
+  readonly #transportDeps: TransportDeps
   readonly #table: NodeLinkTable
   readonly #byConnection = new Map<string, ClusterNodeLinks>()
   readonly #stopListening: () => void
@@ -34,12 +34,12 @@ export class AllNodeLinks implements NodeLinks {
     clusters: LinkedClusters
     store: Pick<Store, 'database' | 'secrets'>
     openHost: OpenHost
-    linkDeps: LinkDeps
+    transportDeps: TransportDeps
   }) {
     this.#clusters = deps.clusters
     this.#store = deps.store
     this.#openHost = deps.openHost
-    this.#linkDeps = deps.linkDeps
+    this.#transportDeps = deps.transportDeps
     this.#table = nodeLinkTable(deps.store.database)
     this.#stopListening = deps.clusters.onChange(() => this.#sync())
   }
@@ -174,7 +174,7 @@ export class AllNodeLinks implements NodeLinks {
       table: this.#table,
       secrets: this.#store.secrets,
       openHost: this.#openHost,
-      linkDeps: this.#linkDeps,
+      transportDeps: this.#transportDeps,
       route: () => clusters.route(connectionId),
       snapshot: () => clusters.snapshot(connectionId),
       engine: (signal) => clusters.engine(connectionId, signal),
@@ -197,7 +197,7 @@ export class AllNodeLinks implements NodeLinks {
 
   #runInBackground(work: Promise<void>): void {
     work.catch((error: unknown) =>
-      this.#linkDeps.log('warn', 'Failed to update the node connections', { error: String(error) }),
+      this.#transportDeps.log('warn', 'Failed to update the node connections', { error: String(error) }),
     )
   }
 }

@@ -7,7 +7,7 @@ import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import {
   addressOfNode,
   hasLab,
@@ -25,7 +25,7 @@ const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop',
 const password = (secret: string) => ({ kind: 'password' as const, password: secret })
 
 describe.skipIf(!hasLab)('node connections in the lab', () => {
-  let deps: LinkDeps
+  let deps: TransportDeps
   let app: App
   let connectionId = ''
 

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { getOsUsername } from '../ssh/sshConfig.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'
 import { getCustomIdentityFiles } from '../ssh/sshSettings.ts'
@@ -31,7 +31,7 @@ export interface CurrentRoute {
 }
 
 export interface NodeRoutesDeps {
-  readonly linkDeps: LinkDeps
+  readonly transportDeps: TransportDeps
   /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
   route(): CurrentRoute
   /** Returns the ID of the node at the cluster connection's endpoint, if known. */
@@ -107,7 +107,7 @@ export class NodeRoutes {
     if (this.#cached?.key !== key)
       this.#cached = {
         key,
-        route: resolveConnectionRoute(current.endpoint, current.secrets, this.#deps.linkDeps),
+        route: resolveConnectionRoute(current.endpoint, current.secrets, this.#deps.transportDeps),
       }
     return this.#cached.route
   }
@@ -129,7 +129,7 @@ function createNoRouteError({ hostname }: LinkRow, { kind }: Endpoint): AppError
 async function resolveConnectionRoute(
   endpoint: Endpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
 ): Promise<ConnectionRoute> {
   const user = getOsUsername(deps)
   if (endpoint.kind !== 'ssh') return { endpoint, secrets, jumps: [], keyFiles: [], user }

@@ -48,7 +48,10 @@ function parseConstraints(expression: string): Record<string, string> {
   )
 }
 
-/** @param image the Traefik image @returns null if no Swarm or Docker provider is configured */
+/**
+ * @param image the Traefik image
+ * @returns null if no Swarm or Docker provider is configured
+ */
 export function parseProxyConfig(options: TraefikOptions, image = ''): Proxy | null {
   const find = (name: RegExp, value = /^/): string | undefined =>
     [...options].find(([key, found]) => name.test(key) && value.test(found))?.[0]

@@ -7,7 +7,7 @@ import ssh2, {
   type SignCallback,
   type SigningRequestOptions,
 } from 'ssh2'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { readPublicKey } from './privateKey.ts'
 import { DEFAULT_AGENT } from './sshSettings.ts'
 
@@ -31,7 +31,7 @@ const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
  */
 export async function findAgent(
   identityAgent: string | null,
-  deps: Pick<LinkDeps, 'env' | 'platform'>,
+  deps: Pick<TransportDeps, 'env' | 'platform'>,
 ): Promise<FoundAgent | NoAgent> {
   if (identityAgent === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
   const address = identityAgent === DEFAULT_AGENT ? await agentAddress(deps) : identityAgent
@@ -97,7 +97,7 @@ export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   }
 }
 
-async function agentAddress(deps: Pick<LinkDeps, 'env' | 'platform'>): Promise<string | null> {
+async function agentAddress(deps: Pick<TransportDeps, 'env' | 'platform'>): Promise<string | null> {
   const named = deps.env['SSH_AUTH_SOCK']
   if (named) return named
   if (deps.platform !== 'win32') return null

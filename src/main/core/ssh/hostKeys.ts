@@ -7,9 +7,9 @@ import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
 import { toKnownHostsName, toJumpScopedName, parseKnownHosts, type KnownHost } from './knownHosts.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 
-type HostKeyDeps = Pick<LinkDeps, 'homeDir' | 'dataDir' | 'platform'>
+type HostKeyDeps = Pick<TransportDeps, 'homeDir' | 'dataDir' | 'platform'>
 
 export interface HostKey {
   /** For example `ssh-ed25519`. */

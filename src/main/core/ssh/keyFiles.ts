@@ -4,9 +4,9 @@
  */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 
-export async function listKeyFiles({ homeDir }: Pick<LinkDeps, 'homeDir'>): Promise<string[]> {
+export async function listKeyFiles({ homeDir }: Pick<TransportDeps, 'homeDir'>): Promise<string[]> {
   const names = await readdir(join(homeDir, '.ssh')).catch((): string[] => [])
   return names
     .filter((name) => name.endsWith('.pub') && !name.endsWith('-cert.pub'))

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
 
 export interface Proxy {
@@ -19,7 +19,7 @@ export interface Proxy {
 export function openProxy(
   command: string,
   target: { readonly name: string; readonly host: string; readonly port: number; readonly user: string },
-  deps: Pick<LinkDeps, 'env' | 'platform'>,
+  deps: Pick<TransportDeps, 'env' | 'platform'>,
 ): Proxy {
   const address = hostAndPort(target.host, target.port, 22)
   if (!/^[\w.:%[\]][\w.:%[\]-]*$/.test(target.host) || !/^[\w.@+][\w.@+-]*$/.test(target.user))

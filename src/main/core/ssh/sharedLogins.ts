@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { RouteHop } from './sshRoute.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { PromptUser, Attempt } from '../endpoints/linkDeps.ts'
+import type { PromptUser, Attempt } from '../endpoints/transportDeps.ts'
 import type { SshSession } from './sshSession.ts'
 
 type Outcome = 'over' | 'gaveUp'

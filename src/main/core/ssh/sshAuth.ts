@@ -6,7 +6,7 @@ import type { SshHop } from '../../../shared/model/connection.ts'
 import { expandPath } from '../platform/paths.ts'
 import { AgentKey, findAgent, matchAgentKeys, type FoundAgent, type NoAgent } from './authAgent.ts'
 import { hopName } from '../endpoints/endpoint.ts'
-import type { PromptUser, LinkDeps, AuthPrompt } from '../endpoints/linkDeps.ts'
+import type { PromptUser, TransportDeps, AuthPrompt } from '../endpoints/transportDeps.ts'
 import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
@@ -56,7 +56,7 @@ export interface LoginContext {
   readonly settings: SshSettings
   /** The error from the system's ssh, or null if it has not been tried. */
   readonly systemSshError: AppError | null
-  readonly deps: Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
+  readonly deps: Pick<TransportDeps, 'homeDir' | 'env' | 'platform'>
 }
 
 /**

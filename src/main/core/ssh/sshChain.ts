@@ -10,7 +10,7 @@ import { resolveSshRoute, type RouteHop } from './sshRoute.ts'
 import { hopName, hostAndPort } from '../endpoints/endpoint.ts'
 import { wrapSsh2Client, type HopClient } from './hopClient.ts'
 import { readHostKeyRecord, getHostKeyError, type HostKey, type HostKeyRecord } from './hostKeys.ts'
-import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openProxy } from './proxyCommand.ts'
 import { SharedLogin } from './sharedLogins.ts'
@@ -28,7 +28,7 @@ import { openTcp } from './tcp.ts'
 export async function openChain(
   endpoint: SshEndpoint,
   secrets: EndpointSecrets,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
 ): Promise<SshSession> {
   const route = await resolveSshRoute(endpoint, deps)
@@ -82,7 +82,7 @@ async function connectHop(
   hop: RouteHop,
   login: HopLogin,
   prepareRetry: (reason: AppError) => Promise<HopLogin>,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
 ): Promise<SshSession> {
   let carrier = previous?.carrier ?? null
@@ -114,7 +114,7 @@ async function connectHop(
   }
 }
 
-async function isTrusted(hop: RouteHop, key: HostKey, deps: LinkDeps): Promise<boolean> {
+async function isTrusted(hop: RouteHop, key: HostKey, deps: TransportDeps): Promise<boolean> {
   const at = { ...hop.knownAs, pinned: hop.hop.hostKey ?? null }
   return getHostKeyError(key, await recordOf(hop, deps), at) === null
 }
@@ -136,7 +136,7 @@ function addUnsupportedOptionsHint(error: unknown, route: readonly RouteHop[]): 
   return new AppError(code, message, { hint: `${hint} ${named}`, details, cause })
 }
 
-const recordOf = ({ knownAs, settings }: RouteHop, deps: LinkDeps): Promise<HostKeyRecord> => {
+const recordOf = ({ knownAs, settings }: RouteHop, deps: TransportDeps): Promise<HostKeyRecord> => {
   const pins = deps.pinnedElsewhere?.(knownAs.host, knownAs.port)
   return readHostKeyRecord(knownAs, deps, pins, settings.knownHostsFiles)
 }
@@ -144,7 +144,7 @@ const recordOf = ({ knownAs, settings }: RouteHop, deps: LinkDeps): Promise<Host
 async function prepareHop(
   route: RouteHop,
   secret: string | null,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
   systemSshError: AppError | null,
 ): Promise<HopLogin> {
@@ -200,7 +200,7 @@ interface Stream {
 
 async function openTransport(
   hop: RouteHop,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
 ): Promise<Stream & { readonly carrier: SshTransport }> {
   if (hop.proxyCommand === null) {
@@ -221,7 +221,7 @@ async function logInWithFallbacks(
   connect: () => Promise<Stream>,
   prepareRetry: (reason: AppError) => Promise<HopLogin>,
   onHostKey: (key: HostKey) => void,
-  deps: LinkDeps,
+  deps: TransportDeps,
   attempt: Attempt,
 ): Promise<HopClient> {
   const known: { hostKey: HostKey | null } = { hostKey: null }

@@ -6,9 +6,9 @@ import { glob as matchesPattern, parse, SSHConfig } from 'ssh-config'
 import { expandPath } from '../platform/paths.ts'
 import { readTextFile } from '../platform/textFiles.ts'
 import { bareHost } from '../endpoints/endpoint.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 
-type SshConfigDeps = Pick<LinkDeps, 'homeDir' | 'env'>
+type SshConfigDeps = Pick<TransportDeps, 'homeDir' | 'env'>
 
 /** All values of each option for one host, keyed by the lowercase option name. */
 export type SshOptions = ReadonlyMap<string, readonly string[]>
@@ -59,7 +59,7 @@ export async function configuredUsers(
 }
 
 /** Returns the OS username, which is ssh's default user. */
-export function getOsUsername(deps: Pick<LinkDeps, 'env'>): string {
+export function getOsUsername(deps: Pick<TransportDeps, 'env'>): string {
   const named = deps.env['USER'] ?? deps.env['LOGNAME'] ?? deps.env['USERNAME']
   return named || (osAccount()?.username ?? 'root')
 }

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import { sshAuth, type SshEndpoint, type SshHop } from '../../../shared/model/connection.ts'
 import { parseSshTarget } from '../endpoints/endpoint.ts'
 import { toKnownHostsName } from './knownHosts.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { resolveSshSettings, type SshSettings } from './sshSettings.ts'
 
-type RouteDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
+type RouteDeps = Pick<TransportDeps, 'homeDir' | 'env' | 'log'>
 
 interface Address {
   readonly host: string

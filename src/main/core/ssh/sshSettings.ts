@@ -3,7 +3,7 @@ import { isAbsolute, join } from 'node:path'
 import { expandPath } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
 import { bareHost } from '../endpoints/endpoint.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import {
   accountHome,
   configuredOptions,
@@ -14,7 +14,7 @@ import {
   type SshOptions,
 } from './sshConfig.ts'
 
-type SshSettingsDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
+type SshSettingsDeps = Pick<TransportDeps, 'homeDir' | 'env' | 'log'>
 
 /** If `user` is null, the user from the SSH config applies. */
 interface HopTarget {

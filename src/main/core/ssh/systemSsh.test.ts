@@ -11,7 +11,7 @@ import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import { EngineConnection } from '../docker/connection.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { getOsUsername } from './sshConfig.ts'
 import { endpointAt } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
@@ -59,7 +59,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   }
 
   /** Starts a real ssh-agent that holds these keys. */
-  async function startAgent(name: string, keys: readonly string[]): Promise<LinkDeps> {
+  async function startAgent(name: string, keys: readonly string[]): Promise<TransportDeps> {
     const socket = join(home, name)
     const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: ['ignore', 'pipe', 'ignore'] })
     cleanUp.push(() => agent.kill())
@@ -151,7 +151,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
 
   describe.skipIf(process.getuid?.() !== 0)('with a one-time code as the second factor', () => {
     const codes = join('/etc/pam.d', 'swarmdeck-code')
-    const agentDeps = (): LinkDeps => ({
+    const agentDeps = (): TransportDeps => ({
       ...localDeps(home),
       env: { ...localDeps(home).env, SSH_AUTH_SOCK: `${home}/keys` },
     })

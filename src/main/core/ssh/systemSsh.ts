@@ -11,11 +11,11 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { PromptUser, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { PromptUser, TransportDeps } from '../endpoints/transportDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
 import { DEFAULT_AGENT, type SshSettings } from './sshSettings.ts'
 
-type SystemSshDeps = Pick<LinkDeps, 'env' | 'platform'>
+type SystemSshDeps = Pick<TransportDeps, 'env' | 'platform'>
 
 /** Describes the credentials that only ssh can use. Like ssh, looks for a certificate next to each key. */
 export async function findSystemSshCredentials(

@@ -3,7 +3,7 @@ import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import { localNetworkHint } from '../platform/localNetwork.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
-import type { Attempt } from '../endpoints/linkDeps.ts'
+import type { Attempt } from '../endpoints/transportDeps.ts'
 
 /**
  * Disables Nagle's algorithm, which would add 40 ms or more to each request.

@@ -34,7 +34,10 @@ const nodeRecord = z.object({
   Status: z.object({ State: text }).nullish(),
 })
 
-/** GET /swarm and GET /nodes. @throws AppError `swarm.*` */
+/**
+ * GET /swarm and GET /nodes.
+ * @throws AppError `swarm.*`
+ */
 export async function readCaRotation(engine: Engine, signal: AbortSignal): Promise<CaRotation> {
   const [rawSwarm, rawNodes] = await Promise.all([
     requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),

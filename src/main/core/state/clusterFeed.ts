@@ -21,7 +21,7 @@ import {
 import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
 import { changeSource } from './feed/changeSource.ts'
 import { diffStates, toResetChange } from './feed/clusterChanges.ts'
-import { followCluster, type FollowClusterDeps } from './feed/followCluster.ts'
+import { syncClusterState, type SyncClusterStateDeps } from './feed/syncClusterState.ts'
 import type { ClusterPoller } from './feed/clusterPoller.ts'
 import type { FeedSnapshot } from './feed/feedSnapshot.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
@@ -117,7 +117,10 @@ export class ClusterFeed {
     return this.#fresh
   }
 
-  /** The service's restart history. @param serviceId the full id */
+  /**
+   * The service's restart history.
+   * @param serviceId the full id
+   */
   exits(serviceId: string): Exits {
     return this.#snapshot.exitsOf.get(serviceId) ?? noExits
   }
@@ -307,7 +310,10 @@ export class ClusterFeed {
     if (!wasWatched) this.refresh()
   }
 
-  /** Polls immediately, such as after an action. @param serviceId a service whose tasks to poll more often */
+  /**
+   * Polls immediately, such as after an action.
+   * @param serviceId a service whose tasks to poll more often
+   */
   refresh(serviceId?: string): void {
     if (serviceId !== undefined) this.#scheduler.touch(serviceId, Date.now())
     this.#poller?.request({ services: true, nodes: true })
@@ -369,7 +375,7 @@ export class ClusterFeed {
       const startedAt = performance.now()
       try {
         const engine = this.#link.engine()
-        await followCluster(engine, this.#createDeps(followed), signal)
+        await syncClusterState(engine, this.#createDeps(followed), signal)
         if (!signal.aborted) this.#resetSync()
       } catch (error) {
         if (signal.aborted) return
@@ -410,7 +416,7 @@ export class ClusterFeed {
     return true
   }
 
-  #createDeps(followed: { turns: number }): FollowClusterDeps {
+  #createDeps(followed: { turns: number }): SyncClusterStateDeps {
     return {
       scheduler: this.#scheduler,
       pulse: this.#pulse,

@@ -15,7 +15,7 @@ import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { testConnection } from '../docker/testConnection.ts'
 import type { FallbackManager } from '../nodeLinks/nodeLinks.ts'
 import type { CurrentRoute } from '../nodeLinks/nodeRoutes.ts'
@@ -66,7 +66,7 @@ const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async
 export class Clusters {
   readonly #list: ConnectionList
   readonly #swarms: Store['swarms']
-  readonly #linkDeps: LinkDeps
+  readonly #transportDeps: TransportDeps
   readonly #managers: () => ManagerFinder | null
   readonly #observers: ClusterObservers
   readonly #open = new Map<string, OpenCluster>()
@@ -83,7 +83,7 @@ export class Clusters {
   /** @param managers enables failover. Without it, a connection waits for its own manager to respond. */
   constructor(
     store: Pick<Store, 'connections' | 'secrets' | 'swarms'>,
-    linkDeps: LinkDeps,
+    transportDeps: TransportDeps,
     managers: () => ManagerFinder | null = () => null,
     observers: ClusterObservers = noObservers,
   ) {
@@ -93,7 +93,7 @@ export class Clusters {
     this.#saved = store.connections
     this.#disconnected = new Set(store.connections.disconnected())
     this.#swarms = store.swarms
-    this.#linkDeps = linkDeps
+    this.#transportDeps = transportDeps
   }
 
   /** All saved connections, in the order they were added. */
@@ -187,7 +187,9 @@ export class Clusters {
       return await this.#observers.goneAddress(await this.engine(id, limit), host, limit)
     } catch (error) {
       signal.throwIfAborted()
-      this.#linkDeps.log('info', 'The addresses of a manager could not be read', { error: String(error) })
+      this.#transportDeps.log('info', 'The addresses of a manager could not be read', {
+        error: String(error),
+      })
       return null
     }
   }
@@ -307,13 +309,18 @@ export class Clusters {
   async test(target: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
     if ('id' in target) {
       const saved = this.#list.get(target.id)
-      const tested = await testConnection(saved.endpoint, this.#list.secretsOf(saved), this.#linkDeps, signal)
+      const tested = await testConnection(
+        saved.endpoint,
+        this.#list.secretsOf(saved),
+        this.#transportDeps,
+        signal,
+      )
       const open = this.#open.get(target.id)
       if (open?.state.state === 'failed' && !this.#disconnected.has(target.id)) open.link.retryNow()
       return tested
     }
     const { endpoint, hops } = splitEndpoint(target.endpoint)
-    const tested = await testConnection(endpoint, { hops }, this.#linkDeps, signal)
+    const tested = await testConnection(endpoint, { hops }, this.#transportDeps, signal)
     const { swarmId } = tested
     const same = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
     return same === undefined ? tested : { ...tested, savedAs: same.id }
@@ -394,7 +401,7 @@ export class Clusters {
         prepare: () => this.#managers()?.verifyManagerRoutes(id),
         goneAddress: (signal) => this.goneAddress(id, signal),
       },
-      this.#linkDeps,
+      this.#transportDeps,
       this.#swarms.get(id) !== null,
       this.#observers.recorder(id),
     )
@@ -414,7 +421,9 @@ export class Clusters {
     try {
       this.#swarms.record(id, swarmId)
     } catch (error) {
-      this.#linkDeps.log('warn', 'The swarm of a connection could not be saved', { error: String(error) })
+      this.#transportDeps.log('warn', 'The swarm of a connection could not be saved', {
+        error: String(error),
+      })
     }
   }
 
@@ -426,7 +435,7 @@ export class Clusters {
 
   #trackClose(closing: Promise<void>): void {
     const settled = closing.catch((error: unknown) => {
-      this.#linkDeps.log('warn', 'A connection did not close cleanly', { error: String(error) })
+      this.#transportDeps.log('warn', 'A connection did not close cleanly', { error: String(error) })
     })
     this.#closing.add(settled)
     void settled.finally(() => this.#closing.delete(settled))

@@ -5,7 +5,7 @@ import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import { EngineConnection } from '../docker/connection.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterFeed } from './clusterFeed.ts'
@@ -41,7 +41,7 @@ export class OpenCluster {
       /** Returns an address that the current manager advertises but no longer has, or null. */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
-    deps: LinkDeps,
+    deps: TransportDeps,
     /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,

@@ -80,7 +80,10 @@ export class SessionRegistry<Session extends { readonly connectionId: string }> 
   }
 }
 
-/** Adds a `running` audit entry for long-lived work. @returns a function that records the outcome */
+/**
+ * Adds a `running` audit entry for long-lived work.
+ * @returns a function that records the outcome
+ */
 export function startAuditEntry(
   {
     clusters,

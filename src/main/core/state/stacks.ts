@@ -15,7 +15,10 @@ export function listStacks(services: readonly Service[], networks: readonly Netw
   )
 }
 
-/** One stack with its services. @throws AppError `engine.notFound` */
+/**
+ * One stack with its services.
+ * @throws AppError `engine.notFound`
+ */
 export function getStack(
   name: string,
   services: readonly Service[],

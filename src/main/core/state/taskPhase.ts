@@ -6,7 +6,8 @@ import type { TaskPhase, TaskState } from '../../../shared/model/task.ts'
 const SHUTDOWN_STATES: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])
 
 /**
- * @param state Status.State @param desired DesiredState
+ * @param state Status.State
+ * @param desired DesiredState
  * @param isNodeDown true if the task's node is down. Docker keeps reporting such a task's last state for a day.
  */
 export function taskPhaseOf(state: TaskState, desired: TaskState, isNodeDown = false): TaskPhase {

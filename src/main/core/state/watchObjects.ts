@@ -16,7 +16,10 @@ const DEBOUNCE_MS = 150
 /** A fallback poll interval, which also retries failed reads. */
 const POLL_INTERVAL_MS = 30_000
 
-/** Throws only if the first read fails. Later reads are retried. @param engine waits for the connection */
+/**
+ * Throws only if the first read fails. Later reads are retried.
+ * @param engine waits for the connection
+ */
 export async function* watchObjects(
   feed: Feed,
   engine: (signal: AbortSignal) => Promise<Engine>,

@@ -12,7 +12,10 @@ const HEADER_BYTES = MAGIC.length + KEY_ID_BYTES
 /** Equivalent to `openssl rand -base64 32`. */
 export const generateKey = (): string => randomBytes(32).toString('base64')
 
-/** @param text the contents of the key file @throws Error if it is not a valid key */
+/**
+ * @param text the contents of the key file
+ * @throws Error if it is not a valid key
+ */
 export function keyFileSecrets(text: string): SecretStore {
   const key = Buffer.from(text, 'base64')
   if (key.length !== 32 || !/^[\w+/-]{43}=?$/.test(text))

@@ -27,9 +27,15 @@ export interface NewExits {
 
 /** Every function throws `store.failed` if SQLite fails. */
 export interface ActivityStore {
-  /** Does not overwrite events that another process has written. @returns the events as stored */
+  /**
+   * Does not overwrite events that another process has written.
+   * @returns the events as stored
+   */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
-  /** Consecutive exits of a service are merged into one event. @returns the updated events */
+  /**
+   * Consecutive exits of a service are merged into one event.
+   * @returns the updated events
+   */
   addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
   /** Oldest first. Includes markers for the periods that were not recorded. */
   list(swarmId: string, filter: ActivityFilter): SwarmEvent[]

@@ -13,7 +13,10 @@ export const alertsHandlers = (
   metrics: Pick<Metrics, 'charts'>,
   confirm: AppDeps['confirm'],
 ): Handlers['alerts'] => {
-  /** A command channel lets the UI run code on this computer, so the user must confirm it. @throws AppError `cancelled` */
+  /**
+   * A command channel lets the UI run code on this computer, so the user must confirm it.
+   * @throws AppError `cancelled`
+   */
   async function confirmCommand({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {
     if (kind !== 'command' || confirm === undefined) return
     const question = 'Run this command on this computer when an alert fires or resolves?'

@@ -15,7 +15,7 @@ import type { RemoteHost } from './remoteHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
 import type { StackDeps } from './moveStacks.ts'
 
-export type AccessDeps = Pick<Core, 'linkDeps' | 'openHost' | 'nodeLinks'> &
+export type AccessDeps = Pick<Core, 'transportDeps' | 'openHost' | 'nodeLinks'> &
   Pick<StackDeps, 'store' | 'clusters'>
 
 /** Appends a key to the user's authorized_keys, unless it is already there. */
@@ -34,10 +34,10 @@ const SYNC_TIMEOUT_MS = 15_000
 export async function toRemoteLocation(
   place: BackupLocation,
   secrets: EndpointSecrets,
-  { linkDeps }: AccessDeps,
+  { transportDeps }: AccessDeps,
 ): Promise<BackupLocation> {
   if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return place
-  const route = await resolveSshRoute(place.endpoint, linkDeps)
+  const route = await resolveSshRoute(place.endpoint, transportDeps)
   return { ...place, endpoint: toRemoteEndpoint(place.endpoint, route, secrets) }
 }
 
@@ -101,13 +101,13 @@ const unknownKey = z.object({
 async function trustIfKnownLocally(
   error: unknown,
   remote: RemoteHost,
-  { linkDeps }: AccessDeps,
+  { transportDeps }: AccessDeps,
 ): Promise<boolean> {
   if (!(error instanceof AppError) || error.code !== 'ssh.hostKeyUnknown') return false
   const { data: at } = unknownKey.safeParse(error.details)
   if (at === undefined) return false
-  const pinned = linkDeps.pinnedElsewhere?.(at.host, at.port) ?? []
-  const record = await readHostKeyRecord(at, linkDeps, pinned)
+  const pinned = transportDeps.pinnedElsewhere?.(at.host, at.port) ?? []
+  const record = await readHostKeyRecord(at, transportDeps, pinned)
   const key = parseHostKey(Buffer.from(at.key.split(' ')[1] ?? '', 'base64'))
   if (record.verdict(key).kind !== 'known') return false
   await remote.client.connections.trustHostKey({ ...at, remember: 'app' })
@@ -152,7 +152,7 @@ export async function trustNodes(
     )
     if (trusted.includes(true)) await test()
   } catch (error) {
-    deps.linkDeps.log('info', 'The node connections could not be tested on the always-on host', {
+    deps.transportDeps.log('info', 'The node connections could not be tested on the always-on host', {
       error: String(error),
     })
   }

@@ -52,7 +52,7 @@ export async function planMove(
   remoteConnections: readonly Connection[],
   deps: PlanDeps,
 ): Promise<MovePlan> {
-  const { localClient, store, linkDeps } = deps
+  const { localClient, store, transportDeps } = deps
   const { id, name, endpoint, address } = connection
   // Match by swarm id, because addresses are not unique. If an id is unknown, fall back to the address. The
   // move verifies that match later.
@@ -91,7 +91,7 @@ export async function planMove(
   }
   const rules = all.filter((rule) => !rule.fromLabels && getStayReason(rule) === null)
   const alerts = await planAlerts(rules, remote, deps)
-  const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, linkDeps) : []
+  const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, transportDeps) : []
   const secrets = store.secrets.forEndpoint(id, endpoint)
   const keyAuthHops = route.filter(({ hop }) => usesKeyAuth(hop.auth))
   const findObstacle = (): string | null => {

@@ -15,8 +15,8 @@ import type { AcceptedAction, StepTools } from '../../core/actions/acceptedActio
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { followRemoval } from '../../core/actions/followRemoval.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchRemoval } from '../../core/actions/watchRemoval.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -27,7 +27,7 @@ import { createResponse, labelsOf, withVersion } from './appSpec.ts'
 import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
 import { countErrorLines } from './countErrorLines.ts'
 import { findProxy } from '../../core/proxy/findProxy.ts'
-import { followVersion, type NewVersion, type StartResult } from './followVersion.ts'
+import { watchAppRollout, type NewVersion, type StartResult } from './watchAppRollout.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** By default, Traefik polls the labels every 15 seconds. */
@@ -126,7 +126,7 @@ export async function* runCanary(
   }
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
-  const started = yield* followVersion(next, stepTools, tools, stopSignal)
+  const started = yield* watchAppRollout(next, stepTools, tools, stopSignal)
   // A later change, such as a new traffic split, replaced this update. Treat the canary as running.
   if (started.state === 'superseded') return { state: 'runs', finding: null }
   if (started.state !== 'runs' && existing === null)
@@ -304,7 +304,7 @@ export async function finishCanary(
     async *run(stepTools, stopSignal) {
       const apply = ({ Spec: spec }: RawService): RawSpec => promoteCanarySpec(spec, next.Spec, app)
       await changeService(await stepTools.engine(stopSignal), live.ID, { apply, registryAuth }, stopSignal)
-      const outcome = yield* watch(stepTools, stopSignal, followService(live.ID, false))
+      const outcome = yield* watch(stepTools, stopSignal, watchServiceUpdate(live.ID, false))
       if (outcome === null) return { state: 'stopped' }
       if (outcome.state !== 'converged') throw new AppError('engine.failed', `${app}: ${outcome.detail}.`)
       return { state: 'done', detail: `${app} is running ${version.commit}` }
@@ -314,7 +314,7 @@ export async function finishCanary(
     title: `Remove ${canaryName(app)}`,
     async *run(stepTools, stopSignal) {
       await remove(await stepTools.engine(stopSignal), next.ID)
-      const outcome = yield* watch(stepTools, stopSignal, followRemoval(next.ID, canaryName(app)))
+      const outcome = yield* watch(stepTools, stopSignal, watchRemoval(next.ID, canaryName(app)))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
     },
   }

@@ -20,7 +20,7 @@ import { createResponse, labelsOf, withAssignedPorts, withRecord, type DeployApp
 import { findService, requireTraefik3, runCanary } from './canary.ts'
 import { canaryName } from './canarySpec.ts'
 import { pruneVersions, getRetainedVersions } from './pruneVersions.ts'
-import { followVersion } from './followVersion.ts'
+import { watchAppRollout } from './watchAppRollout.ts'
 import { toHtpasswdEntry } from './resolveAppResources.ts'
 import { planDeploy, withStageHint } from './planDeploy.ts'
 import { proxyStep } from './proxyStep.ts'
@@ -128,7 +128,7 @@ export async function deployApp(
         await changeService(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
       }
       wasSpecSubmitted = true
-      const started = yield* followVersion(
+      const started = yield* watchAppRollout(
         { service: { id: serviceId, name: app }, image: built().image, check, isNew: existing === undefined },
         stepTools,
         tools,

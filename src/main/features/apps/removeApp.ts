@@ -9,7 +9,7 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { followRemoval } from '../../core/actions/followRemoval.ts'
+import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -122,7 +122,7 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
     async *run(stepTools, stopSignal) {
       const request = { method: 'DELETE', path: `/services/${id}`, about: `service ${name}` } as const
       await engineRequest(await stepTools.engine(stopSignal), request, stopSignal)
-      const outcome = yield* watch(stepTools, stopSignal, followRemoval(id, name))
+      const outcome = yield* watch(stepTools, stopSignal, watchRemoval(id, name))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: outcome.detail }
     },
   })

@@ -24,7 +24,7 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -285,7 +285,7 @@ export async function setUpProxy(
         stopSignal,
       )
       if (follow.kind !== 'serviceConverges') return { state: 'done', detail: 'Created' }
-      const outcome = yield* watch(stepTools, stopSignal, followService(follow.serviceId, false))
+      const outcome = yield* watch(stepTools, stopSignal, watchServiceUpdate(follow.serviceId, false))
       if (outcome === null) return { state: 'stopped' }
       if (outcome.state !== 'converged') throw new AppError('engine.failed', `Traefik: ${outcome.detail}.`)
       return { state: 'done', detail: `Running on ${request.node}` }

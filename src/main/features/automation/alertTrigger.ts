@@ -11,7 +11,10 @@ export function skipPastAlerts({ newestAlertId }: AutomationDeps, rule: Automati
   return { ...rule, answered: { id: newestAlertId(), since: new Date().toISOString() } }
 }
 
-/** Starts one run for all alerts that were raised since the last check. @returns what the rule is waiting for */
+/**
+ * Starts one run for all alerts that were raised since the last check.
+ * @returns what the rule is waiting for
+ */
 export function checkAlerts(
   deps: AutomationDeps,
   runner: Runner,

@@ -47,7 +47,10 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
     return service !== undefined && runsToCompletion(service) ? service : null
   }
 
-  /** Cleans up on the nodes of the run that just finished. @returns lines for the run's log */
+  /**
+   * Cleans up on the nodes of the run that just finished.
+   * @returns lines for the run's log
+   */
   const cleanUp = async (connectionId: string, job: Service, closing: AbortSignal): Promise<string[]> => {
     const signal = AbortSignal.any([closing, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)])
     try {

@@ -27,7 +27,10 @@ export class LoadTrigger {
     this.#runner = runner
   }
 
-  /** Scales the service at most once per measurement. @returns the rule's problem */
+  /**
+   * Scales the service at most once per measurement.
+   * @returns the rule's problem
+   */
   check(rule: AutomationRule, when: ByLoad, now: Date): Problem | null {
     const { ruleStore: store, loadOf } = this.#deps
     const [action] = rule.actions

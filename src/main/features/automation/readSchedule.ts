@@ -34,7 +34,10 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
   }
 }
 
-/** The first time after `after`, or null if there is none. @throws as readSchedule */
+/**
+ * The first time after `after`, or null if there is none.
+ * @throws as readSchedule
+ */
 export function getNextTime({ interval, ...timing }: Timing, after: Date): Date | null {
   if (interval === undefined) return nextCronTime(timing, after)
   const startMs = Date.parse(interval.start)

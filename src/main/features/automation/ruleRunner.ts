@@ -51,7 +51,10 @@ export class Runner {
     return store.isRunning(id) || actions.every((action) => isJobRunning(connectionId, action))
   }
 
-  /** Starts a run, or records a skipped run if the rule is busy. @returns the id of the run */
+  /**
+   * Starts a run, or records a skipped run if the rule is busy.
+   * @returns the id of the run
+   */
   start(rule: AutomationRule, reason: RunReason, nextAt: Date | null): number {
     const { ruleStore: store } = this.#deps
     if (this.isBusy(rule))
@@ -100,7 +103,10 @@ export class Runner {
     return null
   }
 
-  /** If the rule has waited too long, records a failed run, which ends the wait. @returns the problem that remains */
+  /**
+   * If the rule has waited too long, records a failed run, which ends the wait.
+   * @returns the problem that remains
+   */
   waitOrGiveUp(
     rule: AutomationRule,
     blocker: Problem,

@@ -57,7 +57,10 @@ export class Rules {
     return rule
   }
 
-  /** The caller becomes the rule's owner. @throws AppError `engine.notFound`, `input.invalid` */
+  /**
+   * The caller becomes the rule's owner.
+   * @throws AppError `engine.notFound`, `input.invalid`
+   */
   change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
     const { ruleStore: store } = this.#deps
     const { rule, nextAt } = this.get(id)

@@ -13,7 +13,10 @@ const MAX_CLOCK_SKEW_MS = 3_600_000
 const ON_TIME: RunReason = { trigger: 'schedule', why: 'schedule' }
 const LATE: RunReason = { trigger: 'catchUp', why: 'schedule, late' }
 
-/** Starts the rule if it is due. @returns what it is waiting for */
+/**
+ * Starts the rule if it is due.
+ * @returns what it is waiting for
+ */
 export function checkSchedule(
   { ruleStore }: AutomationDeps,
   runner: Runner,

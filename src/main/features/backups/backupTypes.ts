@@ -69,7 +69,10 @@ export interface ScopedBackups extends BackupAccess {
     keep: RetentionPolicy | undefined,
     signal: AbortSignal,
   ): Promise<StoredBackup[]>
-  /** Applies retention after `added` was made. @returns the deleted backups */
+  /**
+   * Applies retention after `added` was made.
+   * @returns the deleted backups
+   */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
   /** Records a test or restore result, without error text. Ignores failures unrelated to the backup. Never throws. */
   recordLoad(

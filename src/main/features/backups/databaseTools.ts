@@ -10,7 +10,10 @@ export interface DatabaseTools {
   readonly stop: string
   /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
   readonly stallTimeoutMs: number
-  /** Checks for the dump's end marker. @param tail the last bytes of the dump, at most `TAIL_BYTES` */
+  /**
+   * Checks for the dump's end marker.
+   * @param tail the last bytes of the dump, at most `TAIL_BYTES`
+   */
   readonly isComplete: (tail: Buffer) => boolean
   /** Variables of a new, empty server in a scratch container. */
   readonly env: readonly string[]

@@ -58,7 +58,10 @@ export function maskError(error: AppError, { name, place: storage }: BackupDesti
   return new AppError(error.code, `Destination ${name}: ${message}`, { hint: mask(error.hint) })
 }
 
-/** Opens storage whose errors are masked. @param onError receives each error before it is masked */
+/**
+ * Opens storage whose errors are masked.
+ * @param onError receives each error before it is masked
+ */
 export async function openMaskedStorage(
   destination: BackupDestination,
   open: () => Promise<BackupStorage>,

@@ -52,7 +52,10 @@ type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 
 const REMOVE_TIMEOUT_MS = 20_000
 
-/** Rethrows errors from the backup, the database server and Docker. @param target null for a test */
+/**
+ * Rethrows errors from the backup, the database server and Docker.
+ * @param target null for a test
+ */
 export async function* loadBackup(
   host: Host,
   { backup, server }: LoadSource,

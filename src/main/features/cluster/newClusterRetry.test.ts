@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { createDockerClient } from '../../core/docker/dockerClient.ts'
-import { LinkAgent } from '../../core/docker/linkAgent.ts'
+import { TransportAgent } from '../../core/docker/transportAgent.ts'
 import { startNewCluster } from './newCluster.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
@@ -18,7 +18,7 @@ afterEach(async () => {
 it('waits for an init in progress after a lost connection, without sending it again', async () => {
   fake = await fakeSwarm()
   const { socketPath } = fake
-  const agent = new LinkAgent(() => connect(socketPath))
+  const agent = new TransportAgent(() => connect(socketPath))
   const engine = { ...fake.engine, docker: createDockerClient(agent, fake.engine.apiVersion) }
   let polls = 0
   fake.intercept = ({ path }) => {

@@ -5,7 +5,7 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { STALL_TIMEOUT_MS, stallError } from '../../core/actions/timeouts.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { followRole } from '../../core/actions/followRole.ts'
+import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
 import {
   retryRequest,
   watch,
@@ -292,7 +292,7 @@ async function* changeRole(
     }
   }
   const limit = AbortSignal.timeout(ROLE_TIMEOUT_MS)
-  const ended = yield* watch(tools, AbortSignal.any([signal, limit]), followRole(node.id, role, false))
+  const ended = yield* watch(tools, AbortSignal.any([signal, limit]), watchRoleChange(node.id, role, false))
   if (ended === null && !signal.aborted) {
     throw new AppError(
       'timeout',

@@ -12,7 +12,7 @@ import { configuredUsers } from '../../core/ssh/sshConfig.ts'
 import { discoverEndpoints } from '../../core/docker/discoverEndpoints.ts'
 import { trustHostKey } from '../../core/ssh/hostKeys.ts'
 import { listKeyFiles } from '../../core/ssh/keyFiles.ts'
-import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
+import type { TransportDeps } from '../../core/endpoints/transportDeps.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
@@ -24,7 +24,7 @@ export interface HandlerDeps {
   readonly operations: Operations
   readonly terminals: Pick<Terminals, 'hangUpAll'>
   readonly audit: AuditLog
-  readonly linkDeps: LinkDeps
+  readonly transportDeps: TransportDeps
   readonly nodeLinks: Pick<NodeLinks, 'retryUntrusted'>
   readonly metrics: Pick<Metrics, 'forget' | 'fullestDisk'>
   readonly troubleSince: UnhealthySince
@@ -35,7 +35,7 @@ export function connectionsHandlers({
   operations,
   terminals,
   audit,
-  linkDeps,
+  transportDeps,
   nodeLinks,
   metrics,
   troubleSince,
@@ -97,14 +97,14 @@ export function connectionsHandlers({
     provideSecret: ({ id, secret, hop }) => clusters.provideSecret(id, secret, hop),
     answer: async ({ id, askId, answers }) => clusters.answer(id, askId, answers),
     trustHostKey: async (key, { caller }) => {
-      await trustHostKey(key, linkDeps)
+      await trustHostKey(key, transportDeps)
       recordAudit(caller, 'connection.trustHostKey', null, `${key.host}:${key.port}`, `trusted its host key`)
       clusters.retryUntrusted()
       nodeLinks.retryUntrusted()
     },
-    found: () => discoverEndpoints(linkDeps, (endpoint) => clusters.savedAs(endpoint)),
-    configuredUsers: ({ hosts }) => configuredUsers(hosts, linkDeps),
-    keyFiles: () => listKeyFiles(linkDeps),
+    found: () => discoverEndpoints(transportDeps, (endpoint) => clusters.savedAs(endpoint)),
+    configuredUsers: ({ hosts }) => configuredUsers(hosts, transportDeps),
+    keyFiles: () => listKeyFiles(transportDeps),
     openDemo: async (size, { caller }) => {
       const known = new Set(clusters.all().map(({ id }) => id))
       const demo = await clusters.openDemo(size ?? {})

@@ -2,7 +2,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import {
   retryRequest,
   runSteps,
@@ -25,7 +25,7 @@ export async function* waitUntilRunning(
   tools: StepTools,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
-  const result = yield* watch(tools, signal, followService(id, false))
+  const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
   if (result === null) return { state: 'stopped' }
   if (result.state === 'converged') return { state: 'done', detail: result.detail }
   const failure = result.state === 'rolledBack' ? 'was rolled back' : 'did not start'

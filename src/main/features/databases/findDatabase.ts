@@ -134,7 +134,10 @@ export async function findRunningContainer(
   return { engine: await engineOn(task.nodeId, tools, signal), container: task.containerId }
 }
 
-/** Returns stdout. Errors: `host.commandFailed`. @param failure the start of the error message */
+/**
+ * Returns stdout. Errors: `host.commandFailed`.
+ * @param failure the start of the error message
+ */
 export async function runInContainer(
   { engine, container }: RunningContainer,
   script: string,

@@ -3,7 +3,7 @@ import { passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { followRemoval } from '../../core/actions/followRemoval.ts'
+import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -52,7 +52,7 @@ export const removeServiceStep = ({ id, name }: { readonly id: string; readonly 
   async *run(tools, signal) {
     const request = { method: 'DELETE', path: `/services/${id}`, about: `service ${name}` } as const
     await ignoreNotFound(engineRequest(await tools.engine(signal), request, signal))
-    const result = yield* watch(tools, signal, followRemoval(id, name))
+    const result = yield* watch(tools, signal, watchRemoval(id, name))
     return result === null ? { state: 'stopped' } : { state: 'done', detail: result.detail }
   },
 })

@@ -37,7 +37,10 @@ export async function readExposedPorts(engine: Engine, id: string, signal: Abort
     .sort((one, other) => one - other)
 }
 
-/** Returns an IPv4 address. @throws AppError `engine.invalid` if the node cannot reach the container */
+/**
+ * Returns an IPv4 address.
+ * @throws AppError `engine.invalid` if the node cannot reach the container
+ */
 export async function readContainerAddress(engine: Engine, id: string, signal: AbortSignal): Promise<string> {
   const found = await inspect(engine, id, signal)
   if (found.HostConfig?.NetworkMode === 'host') return '127.0.0.1'

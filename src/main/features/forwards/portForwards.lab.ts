@@ -5,7 +5,7 @@ import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { hasLab, labDeps, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
-import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
+import type { TransportDeps } from '../../core/endpoints/transportDeps.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const context: HandlerContext = {
@@ -14,7 +14,7 @@ const context: HandlerContext = {
 }
 
 describe.skipIf(!hasLab)('forwarded container ports', () => {
-  let deps: LinkDeps
+  let deps: TransportDeps
   let app: App
   let connectionId = ''
   const cleanUp = (): void => {

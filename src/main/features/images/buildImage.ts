@@ -123,7 +123,10 @@ async function collectCredentials(
   return credentialsByRegistry
 }
 
-/** Pulls base images if needed, then builds. Throws like `runBuild`. @param text the Dockerfile's content */
+/**
+ * Pulls base images if needed, then builds. Throws like `runBuild`.
+ * @param text the Dockerfile's content
+ */
 export async function buildDockerfile(
   engine: Engine,
   text: string,

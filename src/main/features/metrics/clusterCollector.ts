@@ -19,7 +19,10 @@ export interface MetricsSnapshot extends Omit<ClusterMetrics, 'tasks'> {
 }
 
 export interface CollectorDeps {
-  /** Connects and waits for the cluster state. @throws AppError if that fails */
+  /**
+   * Connects and waits for the cluster state.
+   * @throws AppError if that fails
+   */
   readonly connect: (signal: AbortSignal) => Promise<unknown>
   /** Null while disconnected. Never connects. */
   readonly clusterState: () => ClusterState | null
@@ -62,7 +65,10 @@ export class ClusterCollector {
     this.#deps = deps
   }
 
-  /** Yields all metrics after each reading. @throws AppError if the cluster cannot be read at all */
+  /**
+   * Yields all metrics after each reading.
+   * @throws AppError if the cluster cannot be read at all
+   */
   async *watch(signal: AbortSignal): AsyncGenerator<MetricsSnapshot, void, undefined> {
     await this.#deps.connect(signal)
     const release = this.#hold()

@@ -6,7 +6,7 @@ import type { ClusterMetrics, TaskMetrics } from '../../../shared/model/metrics.
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { addressOfNode, hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
-import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
+import type { TransportDeps } from '../../core/endpoints/transportDeps.ts'
 import { dockerOn } from '../../../testing/lab/labApp.ts'
 
 const stop = new AbortController()
@@ -25,7 +25,7 @@ const mean = (numbers: readonly number[]): number =>
   numbers.reduce((sum, number) => sum + number, 0) / numbers.length
 
 describe.skipIf(!hasLab)('metrics on the lab', () => {
-  let deps: LinkDeps
+  let deps: TransportDeps
   let app: App
   let connectionId = ''
   let burn = ''

@@ -30,7 +30,10 @@ import { OOM_REPORT_MS, PressureMonitor } from './pressureMonitor.ts'
 export interface MetricsDeps {
   /** Connects if needed. */
   readonly engine: (connectionId: string, signal: AbortSignal) => Promise<Engine>
-  /** Waits for the cluster state. @throws AppError if it cannot be read */
+  /**
+   * Waits for the cluster state.
+   * @throws AppError if it cannot be read
+   */
   readonly waitForState: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
   /** The last known state, even without a leader. Null while disconnected or loading tasks. Never connects. */
   readonly currentState: (connectionId: string) => ClusterState | null
@@ -111,7 +114,10 @@ export class Metrics {
     return this.#fullest.get(connectionId) ?? null
   }
 
-  /** Records that the kernel killed a task at its memory limit. @param at epoch milliseconds */
+  /**
+   * Records that the kernel killed a task at its memory limit.
+   * @param at epoch milliseconds
+   */
   recordOomKill(connectionId: string, serviceId: string, at: number): void {
     this.#getCollector(connectionId)
     this.#oomHandlers.get(connectionId)?.(serviceId, at)

@@ -76,7 +76,10 @@ export class PressureMonitor {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
-  /** @param tasks the tasks with OOM kills @param readNodeIds nodes whose tasks were read */
+  /**
+   * @param tasks the tasks with OOM kills
+   * @param readNodeIds nodes whose tasks were read
+   */
   #killsOf(tasks: readonly TaskMetrics[], readNodeIds: ReadonlySet<string>, now: number): ResourcePressure[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {

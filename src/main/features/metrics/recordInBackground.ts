@@ -44,7 +44,10 @@ export function recordInBackground(deps: BackgroundRecordingDeps): () => void {
   }
 }
 
-/** Selects the first cluster regardless of size, then as many others as fit. @param sizeOf the node count */
+/**
+ * Selects the first cluster regardless of size, then as many others as fit.
+ * @param sizeOf the node count
+ */
 export function selectClusters(
   connectionIds: readonly string[],
   sizeOf: (id: string) => number,

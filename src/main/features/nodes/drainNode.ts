@@ -1,6 +1,6 @@
 // Drains a node and waits until it is empty. Can start extra tasks on other nodes first to avoid downtime.
 import { AppError } from '../../../shared/errors.ts'
-import { followDrain } from '../../core/actions/followDrain.ts'
+import { watchDrain } from '../../core/actions/watchDrain.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
@@ -83,7 +83,10 @@ export async function drainNode(
   }
 }
 
-/** Reactivates a node that was paused for a drain if Swarmdeck quits first. @param node its state before the operation */
+/**
+ * Reactivates a node that was paused for a drain if Swarmdeck quits first.
+ * @param node its state before the operation
+ */
 export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers' | 'revertOnQuit'> {
   const { id, hostname, availability } = node
   if (availability !== 'active') return {}
@@ -170,7 +173,7 @@ export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status
     title: `Wait until ${node.hostname} is empty`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const result = yield* watch(tools, signal, followDrain(node.id))
+        const result = yield* watch(tools, signal, watchDrain(node.id))
         if (result === null) return { state: 'stopped' }
         if (result.state !== 'converged') {
           status.summary = result.detail

@@ -1,7 +1,7 @@
 // Restarts services one at a time, so that the scheduler redistributes their tasks.
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
@@ -77,7 +77,7 @@ function restartStep(service: Service, onDone: () => void): Step {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
         return { state: 'skipped', detail: 'Someone else removed the service' }
       }
-      const result = yield* watch(tools, signal, followService(id, false))
+      const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
       // Docker continues the update even though the operation was stopped.
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') {

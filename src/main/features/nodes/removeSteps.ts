@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
 import { isTransientError } from '../../core/actions/follow.ts'
-import { followRole } from '../../core/actions/followRole.ts'
+import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
 import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
@@ -28,7 +28,7 @@ export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperatio
       const result = yield* changeRoleWithRetry(tools, node, 'worker', force, signal)
       if (result === null) return { state: 'stopped' }
       status.demoted = true
-      const finalStatus = yield* watch(tools, signal, followRole(id, 'worker', false))
+      const finalStatus = yield* watch(tools, signal, watchRoleChange(id, 'worker', false))
       if (finalStatus === null) return { state: 'stopped' }
       if (finalStatus.state !== 'converged') {
         status.summary = finalStatus.detail

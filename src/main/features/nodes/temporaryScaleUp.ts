@@ -9,7 +9,7 @@ import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { ReplicaJournal } from '../../core/actions/tools.ts'
 import type { ScaleUp } from './drainPlan.ts'
-import { followServices } from './followServices.ts'
+import { watchServiceUpdates } from './watchServiceUpdates.ts'
 
 export interface TemporaryScaleUp {
   /** Run before the node is drained. */
@@ -81,7 +81,7 @@ export function createTemporaryScaleUp(
 
   async function* waitForAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     if (scaledUp.size === 0) return { state: 'skipped', detail: 'Nothing to wait for' }
-    const result = yield* watch(tools, signal, followServices([...scaledUp.values()]))
+    const result = yield* watch(tools, signal, watchServiceUpdates([...scaledUp.values()]))
     if (result === null) return { state: 'stopped' }
     if (result.state === 'converged') return { state: 'done', detail: result.detail }
     throw new AppError('engine.failed', `The extra task did not start on another node. ${result.detail}.`, {

@@ -16,7 +16,10 @@ const MAX_WAIT_MS = 45_000
 const NEW_MANAGER_AGE_MS = 5000
 const POLL_INTERVAL_MS = 500
 
-/** Selects the nodes to wait for. @param now the swarm's clock in epoch milliseconds, or NaN if unknown */
+/**
+ * Selects the nodes to wait for.
+ * @param now the swarm's clock in epoch milliseconds, or NaN if unknown
+ */
 type UnsettledFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**

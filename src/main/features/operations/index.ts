@@ -72,7 +72,10 @@ export function createOperationsFeature(
     handlers: {
       actions: actionsHandlers({ clusters, operations, audit, actions, guard, tools: previewTools }),
     },
-    /** Runs at shutdown, before streams end. @returns the changes that could not be reverted */
+    /**
+     * Runs at shutdown, before streams end.
+     * @returns the changes that could not be reverted
+     */
     stop: () => {
       stopRestoring()
       stopReporting()

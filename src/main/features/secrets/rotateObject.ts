@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import {
   retryRequest,
@@ -185,7 +185,7 @@ function moveServiceStep(
         }
         for (;;) {
           // Do not wait for jobs: a slow or failing job must not block the rotation of other services.
-          const result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
+          const result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
           // Docker has accepted the update and will finish it even though the rotation stopped.
           if (result === null) {
             onMoved()

@@ -36,7 +36,10 @@ export interface AssessmentDeps {
   /** The nodes as they will be after the change. */
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
-  /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if omitted */
+  /**
+   * Nodes that do not respond are missing from the result.
+   * @param nodeIds all nodes if omitted
+   */
   readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<VolumesByNode>
 }
 

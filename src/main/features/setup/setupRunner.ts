@@ -21,7 +21,10 @@ import { type SetupState, withoutMachines } from './setupState.ts'
 
 /** The interface that the add and remove actions use. */
 export interface MachineSetup {
-  /** Throws `setup.notReady`. @param without IDs of servers to skip */
+  /**
+   * Throws `setup.notReady`.
+   * @param without IDs of servers to skip
+   */
   preview(without: readonly string[]): {
     readonly name: string
     readonly isNew: boolean

@@ -5,7 +5,7 @@ import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
-import { followService, createBatchReader } from '../../core/actions/followService.ts'
+import { watchServiceUpdate, createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import {
   retryRequest,
@@ -114,7 +114,7 @@ export function runDeploySteps(
         const result = yield* watch(
           context,
           stop,
-          withServiceName(name, followService(id, false, { read: sharedRead }), waitReasons),
+          withServiceName(name, watchServiceUpdate(id, false, { read: sharedRead }), waitReasons),
         )
         if (result === null) return stoppedAfterAccept
         const { state, detail } = result
@@ -220,7 +220,10 @@ class RequestLog {
     return request
   }
 
-  /** Creates a step with a single request. @param verb returns the step's detail text, which may be empty */
+  /**
+   * Creates a step with a single request.
+   * @param verb returns the step's detail text, which may be empty
+   */
   step(title: string, verb: (engine: Engine, requestSignal: AbortSignal) => Promise<string>): Step {
     const request = this.add(title)
     return {

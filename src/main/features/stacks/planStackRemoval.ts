@@ -19,7 +19,10 @@ export interface StackRemoval {
   readonly usedByOthers: readonly ObjectInUse[]
 }
 
-/** Selects every object with the stack's label. @param volumeNames names of the volumes to remove as well */
+/**
+ * Selects every object with the stack's label.
+ * @param volumeNames names of the volumes to remove as well
+ */
 export function planStackRemoval(
   live: LiveSwarm,
   stack: string,

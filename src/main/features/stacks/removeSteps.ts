@@ -1,6 +1,6 @@
 import { AppError } from '../../../shared/errors.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { getRemovalStatus } from '../../core/actions/followRemoval.ts'
+import { getRemovalStatus } from '../../core/actions/watchRemoval.ts'
 import { onNodes } from '../../core/actions/taskProblems.ts'
 import type { FollowStatus } from '../../core/actions/follower.ts'
 import type { Engine } from '../../core/docker/engine.ts'

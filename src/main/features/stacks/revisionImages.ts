@@ -46,7 +46,10 @@ export const withImages = (requests: StackRequests, images: ReadonlyMap<string, 
   }),
 })
 
-/** Finds tags that may have moved since the revision. @param digests the field digests of the new plan */
+/**
+ * Finds tags that may have moved since the revision.
+ * @param digests the field digests of the new plan
+ */
 export function findMovedTags(
   { document, revision }: StoredRevision,
   services: StackRequests['services'],

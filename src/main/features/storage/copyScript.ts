@@ -53,7 +53,10 @@ const script = [
   `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${exitCodes.differs}`,
 ].join('\n')
 
-/** Returns the container's `Cmd`. @param probe a unique file name, because others may use the same share */
+/**
+ * Returns the container's `Cmd`.
+ * @param probe a unique file name, because others may use the same share
+ */
 export const copyCommand = (from: string, to: string, probe: string, mode: CopyMode): string[] => [
   'sh',
   '-c',

@@ -8,7 +8,7 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
@@ -180,7 +180,7 @@ async function waitForExit(
 const checkServiceStep = ({ id, name }: StoppedService): Step => ({
   title: `Check ${name}`,
   async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-    const result = yield* watch(tools, signal, followService(id, false))
+    const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
     if (result === null) return { state: 'stopped' }
     if (result.state === 'converged') return { state: 'done', detail: result.detail }
     if (result.state === 'superseded') return { state: 'superseded', detail: result.detail }

@@ -112,7 +112,10 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   ])
 }
 
-/** Adds the effect on each changed service's stack file. @param stale the warning if a file is not updated */
+/**
+ * Adds the effect on each changed service's stack file.
+ * @param stale the warning if a file is not updated
+ */
 export async function withStackFiles(
   body: PreviewBody,
   context: ActionContext,

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, StackFileResult } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { FollowStatus } from '../../core/actions/follower.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
@@ -62,7 +62,7 @@ export function moveServiceStep(
       let result: FollowStatus | null = null
       try {
         // Do not wait for jobs. They can take hours, or depend on a service that is still stopped.
-        result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
+        result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
       } finally {
         kept.onEnd?.(
           result?.state ?? 'detached',

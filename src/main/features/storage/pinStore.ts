@@ -20,7 +20,10 @@ const row = z.object({
 
 export type PinStore = ReturnType<typeof pinStore>
 
-/** Every function throws `store.failed` if SQLite fails. @param isAlive whether a process with this id runs */
+/**
+ * Every function throws `store.failed` if SQLite fails.
+ * @param isAlive whether a process with this id runs
+ */
 export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
   const instanceId = createInstanceId()
   const read = (connectionId: string, serviceId: string) =>

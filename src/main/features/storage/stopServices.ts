@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -56,7 +56,7 @@ export function stopServiceStep(
       // Write the journal entry first, because the request may take effect even if its response is lost.
       journal.note({ id, name, from: replicas, to: 0 })
       if ((yield* retryRequest(tools, signal, stop)) === null) return { state: 'stopped' }
-      const result = yield* watch(tools, signal, followService(id, false))
+      const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') return { state: 'done', detail: result.detail }
       throw new AppError('engine.failed', `${name} could not be scaled to 0. ${result.detail}.`)

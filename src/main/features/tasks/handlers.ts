@@ -58,7 +58,10 @@ const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
 
 export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const { clusters, uploads, work } = deps
-  /** Writes the audit entry and registers the transfer as running work. @returns a function that records the outcome */
+  /**
+   * Writes the audit entry and registers the transfer as running work.
+   * @returns a function that records the outcome
+   */
   const startTransfer = (title: string, entry: AuditSubject, caller: Caller) => {
     const settle = startAuditEntry(deps, entry, caller)
     const finish = work.start({ title, clusterName: clusters.connection(entry.connectionId).name })

@@ -105,7 +105,10 @@ async function waitForEnd(
   return null
 }
 
-/** Throws if Docker refuses to start the command. @returns whether the output ended without an error */
+/**
+ * Throws if Docker refuses to start the command.
+ * @returns whether the output ended without an error
+ */
 async function readOutput(
   engine: Engine,
   { execId, onOutput }: StartedCommand,

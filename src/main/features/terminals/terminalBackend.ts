@@ -29,7 +29,10 @@ export interface Pty {
 }
 
 export interface TerminalBackend {
-  /** @param mark a token that the shell returns in its handshake @param shell empty selects the best available shell */
+  /**
+   * @param mark a token that the shell returns in its handshake
+   * @param shell empty selects the best available shell
+   */
   start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
   /** Starts a program directly, which works in images without a shell. Not supported on nodes. */
   startProgram?(args: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<Pty>

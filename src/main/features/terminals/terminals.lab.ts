@@ -7,7 +7,7 @@ import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
-import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
+import type { TransportDeps } from '../../core/endpoints/transportDeps.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const context: HandlerContext = {
@@ -17,7 +17,7 @@ const context: HandlerContext = {
 const service = 'terminals'
 
 describe.skipIf(!hasLab)('terminals on the lab', () => {
-  let deps: LinkDeps
+  let deps: TransportDeps
   let app: App
   let connectionId = ''
   let list: readonly Terminal[] = []

@@ -16,7 +16,10 @@ type EntryGroup = [TimelineEntry, ...TimelineEntry[]]
 /** The maximum gap between two events of the same deploy. */
 const GROUP_WINDOW_MS = 60_000
 
-/** @param all newest first @param stacks stack names */
+/**
+ * @param all newest first
+ * @param stacks stack names
+ */
 export function timelineRows(
   all: readonly TimelineEntry[],
   stacks: ReadonlySet<string>,

@@ -5,7 +5,7 @@ import { useState } from 'react'
 import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
-import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
+import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -34,7 +34,7 @@ export function AlertsPage() {
   const now = useNow()
   const connectionId = useConnectionId()
   const names = useNames()
-  const otherProcess = useBackgroundOwner()
+  const otherProcess = useBackgroundJobOwner()
   const rulesBlocked = useGlobalRoleBlock('operator')
   const channelsBlocked = useGlobalRoleBlock()
   const canViewRules = useStacksBlock() === null

@@ -5,7 +5,7 @@ import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
-import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
+import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useCanAttachHost } from '../alwaysOn/useCanAttachHost.ts'
 import classes from './Automation.module.css'
@@ -18,7 +18,7 @@ export function RuleHostStatus({
   readonly children: ReactNode
 }) {
   const client = useClient()
-  const otherProcess = useBackgroundOwner()
+  const otherProcess = useBackgroundJobOwner()
   const canAttach = useCanAttachHost()
   const { data } = useQuery(backgroundQuery(client))
   if (data === undefined) return null

@@ -45,7 +45,10 @@ export class LineSearch {
     return this.#results
   }
 
-  /** Searches any new lines. @param search must be referentially stable; null clears the search */
+  /**
+   * Searches any new lines.
+   * @param search must be referentially stable; null clears the search
+   */
   update(search: LogSearch | null, lines: readonly DisplayLine[]): void {
     if (search !== this.#search) {
       this.#search = search

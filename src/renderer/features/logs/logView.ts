@@ -188,7 +188,10 @@ export interface LinePart {
   readonly from: number
 }
 
-/** Splits a line at its matches for highlighting. @param text the line or a prefix of it */
+/**
+ * Splits a line at its matches for highlighting.
+ * @param text the line or a prefix of it
+ */
 export function splitHits(text: string, hits: Hits): readonly LinePart[] {
   const parts: LinePart[] = []
   let offset = 0

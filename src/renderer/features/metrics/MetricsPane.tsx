@@ -8,7 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { useMetrics } from '../../api/metrics.ts'
 import { metricsQuery } from '../../api/queries.ts'
-import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
+import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { role } from '../../theme/colorRoles.ts'
 import { findGaps, nearestIndex, getSeriesStats } from '../../ui/chart/chartScale.ts'
 import { TimeChart, type ChartCursor, type ChartDot, type ChartLine } from '../../ui/chart/TimeChart.tsx'
@@ -100,7 +100,7 @@ function Charts({
   tasks = null,
 }: MetricsPaneProps & { readonly history: MetricsHistory }) {
   const [cursor, setCursor] = useState<ChartCursor | null>(null)
-  const backgroundOwner = useBackgroundOwner()
+  const backgroundOwner = useBackgroundJobOwner()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
   // A large swarm has no per-task history.

@@ -216,7 +216,10 @@ function ResizeHandle({ height }: { readonly height: number }) {
   )
 }
 
-/** Asks for confirmation if a program is running. @param isLast also closes the dock */
+/**
+ * Asks for confirmation if a program is running.
+ * @param isLast also closes the dock
+ */
 export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void {
   const client = useClient()
   const close = async (terminal: Terminal): Promise<void> => {

@@ -31,7 +31,10 @@ export function startBufferingKeys(): void {
   if (activeElement instanceof HTMLElement && activeElement.matches(INPUT_SELECTOR)) activeElement.blur()
 }
 
-/** Stops buffering. @returns the buffered input */
+/**
+ * Stops buffering.
+ * @returns the buffered input
+ */
 export function takeBufferedKeys(): string {
   clearTimeout(timer)
   window.removeEventListener('keydown', bufferKey, true)

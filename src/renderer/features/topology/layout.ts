@@ -234,7 +234,10 @@ function nodeGroups(
 
 const VIRTUALIZE_ABOVE_PX = 4_000
 
-/** Drops the off-screen rows of a tall map. @param tabStop always kept, so that the keyboard can reach the map */
+/**
+ * Drops the off-screen rows of a tall map.
+ * @param tabStop always kept, so that the keyboard can reach the map
+ */
 export function cropToViewport(
   layout: Layout,
   from: number,

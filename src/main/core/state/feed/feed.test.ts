@@ -7,7 +7,7 @@ import swarm from '../../../../testing/data/engine/swarm.json' with { type: 'jso
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
 import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 import { diffStates, mergeChanges, splitChange, toResetChange } from './clusterChanges.ts'
-import { delayAfterPoll } from './followCluster.ts'
+import { delayAfterPoll } from './syncClusterState.ts'
 import { reuseMapById, reuseList } from './reuseUnchanged.ts'
 import { withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 import { WakeableTimer } from '../../jobs/wakeableTimer.ts'

@@ -96,7 +96,10 @@ export class TaskPollScheduler {
   }
 }
 
-/** Whether the service's tasks may change without a Docker event. @param tasks undefined if not loaded */
+/**
+ * Whether the service's tasks may change without a Docker event.
+ * @param tasks undefined if not loaded
+ */
 export const isUnstable = memoize((service: Service, tasks: readonly Task[] | undefined): boolean => {
   if (['updating', 'rollingBack', 'degraded', 'starting', 'crashLooping'].includes(service.health))
     return true

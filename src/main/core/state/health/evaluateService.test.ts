@@ -39,7 +39,10 @@ function task(
 }
 const crash = { error: 'task: non-zero exit (3)', exitCode: 3 }
 
-/** @param at seconds after the start @param history the task history limit */
+/**
+ * @param at seconds after the start
+ * @param history the task history limit
+ */
 function evaluate(service: Partial<Service>, tasks: readonly Task[], at: number, history = 5): Service {
   const sample = sampleService({ createdAt: time(0), updatedAt: time(0), ...service })
   const exits = updateExits(noExits, sample, tasks, { before: undefined, history, nodes })

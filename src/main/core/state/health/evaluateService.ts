@@ -18,7 +18,10 @@ export interface EvaluationContext {
   readonly now: number
 }
 
-/** Fills in the counts, health and reason. @param tasks the service's full task history */
+/**
+ * Fills in the counts, health and reason.
+ * @param tasks the service's full task history
+ */
 export function evaluateService(
   service: Service,
   tasks: readonly Task[],

@@ -226,7 +226,10 @@ const MIN_LOOP_EXITS = 3
 /** Ignore exits during this initial period, because the service's dependencies may still be starting. */
 const LOOP_GRACE_MS = 20_000
 
-/** @param slots the result of `getCurrentExits` @param now milliseconds */
+/**
+ * @param slots the result of `getCurrentExits`
+ * @param now milliseconds
+ */
 export function detectCrashLoop(slots: ReturnType<typeof getCurrentExits>, now: number): CrashLoop | null {
   const loops = slots.flatMap((exits) => {
     const ran = exits.filter((exit) => exit.series !== null)
@@ -244,7 +247,10 @@ export function detectCrashLoop(slots: ReturnType<typeof getCurrentExits>, now: 
   }
 }
 
-/** @param exits newest first @param since the time of the first exit */
+/**
+ * @param exits newest first
+ * @param since the time of the first exit
+ */
 function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const last = exits[0]
   if (last === undefined || now - since < LOOP_GRACE_MS) return false

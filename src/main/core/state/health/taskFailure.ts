@@ -13,7 +13,10 @@ export interface FailureContext {
 /** A task that exits this soon after its creation counts as failing at startup. */
 const EARLY_EXIT_MS = 15_000
 
-/** Returns one capitalized clause without a period. @param task a task that exited unexpectedly */
+/**
+ * Returns one capitalized clause without a period.
+ * @param task a task that exited unexpectedly
+ */
 export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
   const error = task.error ?? ''
   const on = node === null ? '' : ` on ${node}`

@@ -6,7 +6,10 @@ import { requestItems, requestJson } from '../../docker/readRequests.ts'
 import type { ResponseComparer } from '../../docker/responseComparer.ts'
 import { normalizeNode } from '../records/nodeRecord.ts'
 
-/** All nodes, managers first, then by name. GET /nodes. @param repeated detects an unchanged response */
+/**
+ * All nodes, managers first, then by name. GET /nodes.
+ * @param repeated detects an unchanged response
+ */
 export async function listNodes(
   engine: Engine,
   signal: AbortSignal,
@@ -31,7 +34,10 @@ export async function getNode(engine: Engine, reference: string, signal: AbortSi
   return normalizeNode(await inspectNode(engine, reference, signal))
 }
 
-/** The raw Docker object. GET /nodes/ID. @throws as getNode */
+/**
+ * The raw Docker object. GET /nodes/ID.
+ * @throws as getNode
+ */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
   const about = `node ${reference}`
   const raw = await requestJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)

@@ -17,7 +17,10 @@ export async function listRawServices(
   )
 }
 
-/** Yields all services in batches as they arrive. @param repeated detects an unchanged response */
+/**
+ * Yields all services in batches as they arrive.
+ * @param repeated detects an unchanged response
+ */
 export const streamRawServices = (
   engine: Engine,
   signal: AbortSignal,

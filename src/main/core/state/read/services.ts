@@ -55,7 +55,10 @@ export async function getService(
   return evaluateService(service, tasks, { nodes, exits, now: remembered.now() })
 }
 
-/** The raw Docker object. GET /services/ID. @throws as getService */
+/**
+ * The raw Docker object. GET /services/ID.
+ * @throws as getService
+ */
 export async function inspectService(
   engine: Engine,
   reference: string,

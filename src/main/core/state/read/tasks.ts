@@ -11,7 +11,10 @@ import { updateExits, withRestarts } from '../health/restarts.ts'
 import { inspectService, noHistory, type FeedHistory } from './services.ts'
 import { listTasksOf } from './tasksByService.ts'
 
-/** The service's task history, by slot and then newest first. @throws AppError `engine.notFound` */
+/**
+ * The service's task history, by slot and then newest first.
+ * @throws AppError `engine.notFound`
+ */
 export async function listServiceTasks(
   engine: Engine,
   reference: string,
@@ -29,7 +32,10 @@ export async function listServiceTasks(
   return [...withRestarts(tasks, updateExits(history.exits(service.id), service, tasks, context))]
 }
 
-/** The node's task history, newest first. GET /tasks. @throws AppError `engine.notFound` */
+/**
+ * The node's task history, newest first. GET /tasks.
+ * @throws AppError `engine.notFound`
+ */
 export async function listNodeTasks(engine: Engine, reference: string, signal: AbortSignal): Promise<Task[]> {
   const node = await getNode(engine, reference, signal)
   const [rawTasks, all] = await Promise.all([

@@ -19,7 +19,10 @@ const idOf = (
   ...fields: readonly [timeNano: number, type: string, action: string, actorId: string]
 ): string => fields.join('-')
 
-/** Builds an event ID for an object change. @param time the object's nanosecond timestamp */
+/**
+ * Builds an event ID for an object change.
+ * @param time the object's nanosecond timestamp
+ */
 export function eventId(time: string, type: string, action: string, actorId: string): string {
   const [, fraction = ''] = /\.(\d+)/.exec(time) ?? []
   const seconds = Math.floor(Date.parse(time) / 1000)

@@ -16,7 +16,10 @@ const networkRecord = z.object({
   IPAM: z.object({ Config: list(z.object({ Subnet: text })) }).nullish(),
 })
 
-/** Parses an entry of GET /networks. @throws AppError `engine.failed` if it is invalid */
+/**
+ * Parses an entry of GET /networks.
+ * @throws AppError `engine.failed` if it is invalid
+ */
 export function normalizeNetwork(raw: unknown): Network {
   const record = parseRecord(networkRecord, raw, 'a network')
   const encrypted = record.Options['encrypted']

@@ -46,7 +46,10 @@ const nodeRecord = z.object({
     .nullish(),
 })
 
-/** Parses a node from GET /nodes or GET /nodes/ID. @throws AppError `engine.failed` if it is invalid */
+/**
+ * Parses a node from GET /nodes or GET /nodes/ID.
+ * @throws AppError `engine.failed` if it is invalid
+ */
 export function normalizeNode(raw: unknown): SwarmNode {
   const record = parseRecord(nodeRecord, raw, 'a node')
   const { Description: description, Status: status, ManagerStatus: manager } = record

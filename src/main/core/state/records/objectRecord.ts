@@ -12,7 +12,10 @@ const objectRecord = z.object({
   Spec: z.object({ Name: text, Labels: labelMap, Data: text, Driver: driver, Templating: driver }),
 })
 
-/** Parses an entry of GET /secrets or /configs. @throws AppError `engine.failed` if it is invalid */
+/**
+ * Parses an entry of GET /secrets or /configs.
+ * @throws AppError `engine.failed` if it is invalid
+ */
 export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObject, 'users' | 'rollbacks'> {
   const { ID, CreatedAt, UpdatedAt, Spec } = parseRecord(objectRecord, raw, `a ${kind}`)
   return {
@@ -64,7 +67,10 @@ export interface ObjectUse {
   readonly isPreviousSpec: boolean
 }
 
-/** The references in a service's current and previous spec. @param raw an entry of GET /services */
+/**
+ * The references in a service's current and previous spec.
+ * @param raw an entry of GET /services
+ */
 export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
   const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(consumerRecord, raw, 'a service')
   const paused = UpdateStatus?.State === 'paused'

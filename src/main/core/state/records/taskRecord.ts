@@ -43,7 +43,10 @@ export interface TaskNames {
   readonly shared?: (text: string) => string
 }
 
-/** Null if the task belongs to no service. @throws AppError `engine.failed` if `raw` is not a valid task */
+/**
+ * Null if the task belongs to no service.
+ * @throws AppError `engine.failed` if `raw` is not a valid task
+ */
 export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   const record = parseRecord(taskRecord, raw, 'a task')
   if (record.ServiceID === '') return null

@@ -95,7 +95,7 @@ export class OfflineJob {
     const workDir = this.#workDir
     if (workDir === null) return { kind: 'running', error: null }
     try {
-      const end = yield* followJob(workDir, targetPhase, {
+      const end = yield* watchJobRun(workDir, targetPhase, {
         machine: this.machine,
         signal,
         timeoutMs: RECONNECT_TIMEOUT_MS,
@@ -221,7 +221,7 @@ type JobEnd =
  * Throws `docker.notRunning` if Docker does not start, `engine.failed` if the job is missing, or the abort reason.
  * @param timeoutMs how long the node may be unreachable
  */
-async function* followJob(
+async function* watchJobRun(
   workDir: WorkDir,
   targetPhase: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
   { machine, signal, timeoutMs }: { machine: string; signal: AbortSignal; timeoutMs: number },

@@ -12,7 +12,10 @@ const MAX_BREAKDOWN_SERIES = 12
 
 export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 'network' | 'byNode'>
 
-/** Per-node series are named by node id. @param cores scales task CPU to a percentage of the whole node */
+/**
+ * Per-node series are named by node id.
+ * @param cores scales task CPU to a percentage of the whole node
+ */
 export function buildCharts({ times, lines }: HistoryData, subject: Subject, cores: number): Charts {
   const rows = (
     measure: Measure,

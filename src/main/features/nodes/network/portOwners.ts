@@ -4,7 +4,10 @@ import type { Host } from '../../../core/hosts/host.ts'
 const script = `LC_ALL=C; export LC_ALL
 { ss -Hlntup || netstat -lntup; } 2>/dev/null`
 
-/** Returns process names by port, such as `7946/udp`. Empty on failure. @throws only the signal's reason */
+/**
+ * Returns process names by port, such as `7946/udp`. Empty on failure.
+ * @throws only the signal's reason
+ */
 export async function readPortOwners(
   host: Host,
   asRoot: boolean,

@@ -50,7 +50,10 @@ async function forEachCrashPoint(check: (crashPoint: CrashPoint) => Promise<bool
   }
 }
 
-/** Undoes the setup and checks that no server is in a swarm. @returns whether there was anything to undo */
+/**
+ * Undoes the setup and checks that no server is in a swarm.
+ * @returns whether there was anything to undo
+ */
 async function expectUndone({ machines, next, id }: Killed, label: string): Promise<boolean> {
   const { state } = next.setups.get(id)
   const hasStarted = state === 'stopped' || state === 'done'

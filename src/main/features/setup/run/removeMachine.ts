@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { labelMap, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { followDrain } from '../../../core/actions/followDrain.ts'
+import { watchDrain } from '../../../core/actions/watchDrain.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { changeNode, removeTestServices, verifyLabel } from '../../nodes/index.ts'
@@ -55,7 +55,7 @@ async function drainNode(
 ): Promise<void> {
   if (state !== 'ready') return
   await changeNode(manager, id, ({ Spec }) => ({ ...Spec, Availability: 'drain' }), signal)
-  const drain = followDrain(id)
+  const drain = watchDrain(id)
   await waitUntil({
     read: () => drain.poll(manager, new Map(), signal),
     isDone: (progress) => progress.state !== 'running',

@@ -86,7 +86,10 @@ async function readMergeBase(
   return old?.source ?? null
 }
 
-/** Three-way merge in which `theirs` wins conflicts. @param folder holds Git's temporary files */
+/**
+ * Three-way merge in which `theirs` wins conflicts.
+ * @param folder holds Git's temporary files
+ */
 export async function mergeFiles(
   ours: Pick<StackFile, 'text'>,
   base: Pick<StackFile, 'text'>,

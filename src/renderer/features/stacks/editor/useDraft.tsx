@@ -17,7 +17,10 @@ import {
 interface DraftState {
   readonly draft: StackDraft | null
   readonly setDraft: (draft: StackDraft | null) => void
-  /** Deletes the draft and shows a notification with Undo. @param path the editor URL that Undo opens */
+  /**
+   * Deletes the draft and shows a notification with Undo.
+   * @param path the editor URL that Undo opens
+   */
   readonly discard: (path: string) => void
 }
 

@@ -53,7 +53,10 @@ part nft; if has nft; then nft -a list ruleset; fi
 part end
 `
 
-/** Returns null without root access or if the node does not respond. @throws only the signal's reason */
+/**
+ * Returns null without root access or if the node does not respond.
+ * @throws only the signal's reason
+ */
 export async function readRules(
   host: Host,
   address: string,

@@ -32,7 +32,10 @@ export interface OverlayProbeOptions {
   /** How long to retry a failing route. */
   readonly timeoutMs: number
   readonly report: (text: string) => void
-  /** Called periodically while containers start. Throws to stop waiting. @returns a suffix for the progress text */
+  /**
+   * Called periodically while containers start. Throws to stop waiting.
+   * @returns a suffix for the progress text
+   */
   readonly checkNodes?: () => Promise<string>
 }
 

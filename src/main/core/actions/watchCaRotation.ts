@@ -8,7 +8,7 @@ import type { Follower, FollowStatus } from './follower.ts'
  * @param round CAConfig.ForceRotate of this rotation
  * @param issuerBefore the issuer before the rotation
  */
-export function followCaRotation(round: number, issuerBefore: string): Follower {
+export function watchCaRotation(round: number, issuerBefore: string): Follower {
   let lastBlocker = ''
   return {
     resume: () => {},

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { CaNode, CaRotation } from '../state/caRotation.ts'
-import { getCaRotationStatus } from './followCaRotation.ts'
+import { getCaRotationStatus } from './watchCaRotation.ts'
 
 const node = (hostname: string, overrides: Partial<CaNode> = {}): CaNode => ({
   id: hostname,

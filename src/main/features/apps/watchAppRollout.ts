@@ -3,7 +3,7 @@ import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import type { Follower } from '../../core/actions/follower.ts'
 import { watch, type StepProgress } from '../../core/actions/steps.ts'
 import { isPath } from './healthCheck.ts'
@@ -25,7 +25,7 @@ export type StartResult =
   | { readonly state: 'superseded'; readonly detail: string }
   | { readonly state: 'stopped' }
 
-export async function* followVersion(
+export async function* watchAppRollout(
   { service, image, check, isNew }: NewVersion,
   stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -34,7 +34,7 @@ export async function* followVersion(
   // An empty health check marks an app that serves no requests.
   const port = check.healthCheck === '' ? null : check.port
   const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
-  const follower = followService(service.id, false)
+  const follower = watchServiceUpdate(service.id, false)
   const poll: Follower['poll'] = async (...stepTools) => {
     const status = await follower.poll(...stepTools)
     const { done, total } = status.progress ?? { done: 0, total: 0 }

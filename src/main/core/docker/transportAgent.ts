@@ -24,7 +24,7 @@ const RESERVED_REQUEST_SOCKETS = 2
  * All sockets come from `dial`, regardless of the request's host. Because `dial` is synchronous, Node enforces
  * `maxSockets` correctly: requests over the limit wait up to 8 s for a free socket.
  */
-export class LinkAgent extends http.Agent {
+export class TransportAgent extends http.Agent {
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
   readonly #queueTimer: NodeJS.Timeout | null
@@ -126,7 +126,7 @@ export class LinkAgent extends http.Agent {
 
   // docker-modem deeply inspects its options on every request, which would traverse the whole SSH client.
   [inspect.custom](): string {
-    return 'LinkAgent {}'
+    return 'TransportAgent {}'
   }
 
   /** Node does not fail a queued request even if it is aborted, so the caller would wait forever. */

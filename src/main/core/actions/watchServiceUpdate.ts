@@ -8,7 +8,7 @@ import { normalizeService } from '../state/records/serviceRecord.ts'
 import type { TaskNames } from '../state/records/taskRecord.ts'
 import { rawService, readService, type RawService } from '../state/read/rawService.ts'
 import { listRawServices } from '../state/read/rawServices.ts'
-import { JobRun, readJobOutput } from './followJob.ts'
+import { JobRun, readJobOutput } from './watchJobRun.ts'
 import { readTasks } from './readTasks.ts'
 import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
 import type { Follower, Nodes } from './follower.ts'
@@ -42,7 +42,7 @@ interface FollowOptions {
 }
 
 /** Polls one service and its tasks, using the same task filter as the Docker CLI's progress display. */
-export function followService(
+export function watchServiceUpdate(
   serviceId: string,
   rollback: boolean,
   { read = readSingleService, asJob = false, skipJob = false }: FollowOptions = {},

@@ -6,14 +6,14 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { createDockerClient } from './dockerClient.ts'
 import { engineRequest } from './engineRequest.ts'
-import { LinkAgent } from './linkAgent.ts'
+import { TransportAgent } from './transportAgent.ts'
 
-async function createAgent(server: http.Server): Promise<LinkAgent> {
+async function createAgent(server: http.Server): Promise<TransportAgent> {
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const address = server.address()
   const port = typeof address === 'object' && address ? address.port : 0
-  return new LinkAgent(() => net.connect(port, '127.0.0.1'), 4)
+  return new TransportAgent(() => net.connect(port, '127.0.0.1'), 4)
 }
 
 test('an upgraded socket marks the agent as in use and counts toward the socket limit', async () => {

@@ -8,8 +8,8 @@ import type { Endpoint } from '../../../shared/model/connection.ts'
 import { localNetworkHint } from '../platform/localNetwork.ts'
 import { expandPath } from '../platform/paths.ts'
 import { bareHost, hostAndPort } from '../endpoints/endpoint.ts'
-import { createEngineLink, type EngineLink } from './engineLink.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import { createEngineLink, type EngineLink } from './engineTransport.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { createSocketTracker } from './socketTracker.ts'
 
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
@@ -17,7 +17,7 @@ type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 /** @throws AppError tls.fileUnreadable, tls.mismatch, docker.unreachable, docker.notAnEngine, docker.tooOld, docker.tooNew */
 export async function openTlsConnection(
   endpoint: TlsEndpoint,
-  deps: Pick<LinkDeps, 'homeDir' | 'platform'>,
+  deps: Pick<TransportDeps, 'homeDir' | 'platform'>,
   signal: AbortSignal,
 ): Promise<EngineLink> {
   const [ca, cert, key] = await Promise.all([
@@ -94,7 +94,7 @@ const createHandshakeTimeoutError = (address: string): AppError =>
 async function readPem(
   field: 'ca' | 'cert' | 'key',
   path: string,
-  deps: Pick<LinkDeps, 'homeDir'>,
+  deps: Pick<TransportDeps, 'homeDir'>,
 ): Promise<Buffer> {
   const file = expandPath(path, deps.homeDir)
   const data = await readFile(file).catch((cause: unknown) => {

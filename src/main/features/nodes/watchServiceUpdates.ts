@@ -1,13 +1,13 @@
 // Watches several services until all have converged or one fails.
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 
 /** Stops waiting for a service if someone else changes or removes it. */
-export function followServices(
+export function watchServiceUpdates(
   services: ReadonlyArray<{ readonly id: string; readonly name: string }>,
 ): Follower {
-  const pending = new Map(services.map((each) => [each, followService(each.id, false)]))
+  const pending = new Map(services.map((each) => [each, watchServiceUpdate(each.id, false)]))
   const converged: string[] = []
   return {
     resume: () => {

@@ -4,7 +4,7 @@ import { useClient } from './ApiProvider.tsx'
 import { backgroundQuery } from './queries.ts'
 
 /** Returns the name of the process that runs background jobs, such as `the browser host`. Null if no other process runs them. */
-export function useBackgroundOwner(): string | null {
+export function useBackgroundJobOwner(): string | null {
   const { data } = useQuery(backgroundQuery(useClient()))
   if (data === undefined || data.here || data.by === null) return null
   return data.by === 'desktop' ? 'the desktop app' : 'the browser host'

@@ -12,7 +12,7 @@ import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
 import { EngineConnection } from './connection.ts'
 import { trustHostKey } from '../ssh/hostKeys.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import {
   endpointAt,
   getKeyFingerprint,
@@ -24,7 +24,7 @@ import { testConnection } from './testConnection.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 let home = ''
-let deps: LinkDeps
+let deps: TransportDeps
 const logged: string[] = []
 const cleanUp: Array<() => unknown> = []
 beforeEach(() => {

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { followRole } from './followRole.ts'
+import { watchRoleChange } from './watchRoleChange.ts'
 import type { FollowStatus } from './follower.ts'
 
 const never = new AbortController().signal
@@ -26,7 +26,7 @@ async function followPromotion() {
     },
   }))
   fake = engine
-  const follower = followRole('id2', 'manager', false)
+  const follower = watchRoleChange('id2', 'manager', false)
   const after = (seconds: number): Promise<FollowStatus> => {
     vi.setSystemTime(Date.now() + seconds * 1000)
     return follower.poll(engine.engine, new Map(), never)

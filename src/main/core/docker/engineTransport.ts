@@ -4,7 +4,7 @@ import type { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
 import { createDockerClient } from './dockerClient.ts'
 import type { Engine } from './engine.ts'
-import { LinkAgent } from './linkAgent.ts'
+import { TransportAgent } from './transportAgent.ts'
 import { negotiate, ping } from './negotiateApiVersion.ts'
 import { retryOnce } from './retryOnce.ts'
 
@@ -47,8 +47,8 @@ export interface EngineTransport {
  * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine, or a socket error
  */
 export async function createEngineLink(transport: EngineTransport, signal: AbortSignal): Promise<EngineLink> {
-  const agent = new LinkAgent(transport.dial, transport.maxSockets)
-  const pingAgent = new LinkAgent(transport.dial, 1)
+  const agent = new TransportAgent(transport.dial, transport.maxSockets)
+  const pingAgent = new TransportAgent(transport.dial, 1)
   try {
     const { apiVersion, engineVersion } = await negotiate(agent, signal)
     return {

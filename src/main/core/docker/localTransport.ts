@@ -5,8 +5,8 @@ import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
 import { findProgram } from '../platform/processes.ts'
-import { createEngineLink, type EngineLink } from './engineLink.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import { createEngineLink, type EngineLink } from './engineTransport.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { createSocketTracker } from './socketTracker.ts'
 
 /**
@@ -15,7 +15,7 @@ import { createSocketTracker } from './socketTracker.ts'
  */
 export async function openLocalConnection(
   path: string,
-  deps: Pick<LinkDeps, 'env' | 'platform'>,
+  deps: Pick<TransportDeps, 'env' | 'platform'>,
   signal: AbortSignal,
   via: LinkVia = 'socket',
 ): Promise<EngineLink> {
@@ -41,7 +41,7 @@ export async function openLocalConnection(
 async function toSocketError(
   cause: unknown,
   path: string,
-  deps: Pick<LinkDeps, 'env' | 'platform'>,
+  deps: Pick<TransportDeps, 'env' | 'platform'>,
 ): Promise<AppError> {
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'EACCES' || code === 'EPERM')
@@ -82,5 +82,5 @@ async function toSocketError(
   )
 }
 
-const isDockerInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
+const isDockerInstalled = (deps: Pick<TransportDeps, 'env' | 'platform'>): boolean =>
   ['dockerd', 'docker'].some((name) => findProgram(name, deps) !== null || existsSync(`/usr/sbin/${name}`))

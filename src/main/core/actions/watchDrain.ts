@@ -20,7 +20,7 @@ interface DrainSnapshot {
 }
 
 /** Polls the node and its tasks. Also calls GET /services once for each job running there. */
-export function followDrain(nodeId: string): Follower {
+export function watchDrain(nodeId: string): Follower {
   const seen = new Set<string>()
   const jobNames = new Map<string, string>()
   return {

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
-import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { SshSession } from '../ssh/sshSession.ts'
 import { retry } from '../jobs/waitUntil.ts'
@@ -38,7 +38,7 @@ export class SshLink {
   static async open(
     endpoint: SshEndpoint,
     secrets: EndpointSecrets,
-    deps: LinkDeps,
+    deps: TransportDeps,
     attempt: Attempt,
   ): Promise<SshLink> {
     // Imported on first use to keep ssh2 out of startup.

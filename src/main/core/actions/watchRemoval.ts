@@ -6,7 +6,7 @@ import type { Follower, FollowStatus } from './follower.ts'
 import { onNodes } from './taskProblems.ts'
 
 /** Filters GET /tasks by name prefix, because Docker cannot filter by a service that no longer exists. */
-export function followRemoval(serviceId: string, name: string): Follower {
+export function watchRemoval(serviceId: string, name: string): Follower {
   let total = 0
   return {
     resume: () => {},

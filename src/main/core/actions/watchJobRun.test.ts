@@ -2,8 +2,8 @@ import { afterEach, describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
-import { JobRun, type JobSnapshot } from './followJob.ts'
-import { followService } from './followService.ts'
+import { JobRun, type JobSnapshot } from './watchJobRun.ts'
+import { watchServiceUpdate } from './watchServiceUpdate.ts'
 
 const MINUTE_MS = 60_000
 const nodes = new Map([
@@ -163,7 +163,7 @@ describe('following a job update', () => {
     fake = await fakeEngine(({ path }) =>
       path.endsWith('/logs') ? log() : { body: path === '/tasks' ? tasks : service },
     )
-    return followService('job', false).poll(fake.engine, nodes, new AbortController().signal)
+    return watchServiceUpdate('job', false).poll(fake.engine, nodes, new AbortController().signal)
   }
 
   test.each([0, 1])('ignores an earlier run that exited with code %i', async (exitCode) => {

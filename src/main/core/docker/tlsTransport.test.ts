@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
-import { openTlsConnection } from './tlsLink.ts'
+import { openTlsConnection } from './tlsTransport.ts'
 import { testConnection } from './testConnection.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-tls-'))
@@ -124,7 +124,7 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
       key: pathOf('client.key'),
       ...overrides,
     })
-  const deps: LinkDeps = {
+  const deps: TransportDeps = {
     homeDir: folder,
     dataDir: folder,
     env: {},

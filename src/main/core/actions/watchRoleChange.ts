@@ -16,7 +16,7 @@ const PROMOTION_STUCK_AFTER_MS = 120_000
  * Polls GET /nodes/{id}. After two minutes, reports the likely cause of a stuck promotion. Docker keeps trying.
  * @param connected whether Swarmdeck is connected through this node
  */
-export function followRole(nodeId: string, role: Role, connected: boolean): Follower {
+export function watchRoleChange(nodeId: string, role: Role, connected: boolean): Follower {
   let name = nodeId
   let readySince: number | null = null
   let isLogged = false

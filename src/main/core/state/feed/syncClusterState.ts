@@ -25,7 +25,7 @@ const STABLE_STREAM_MS = 10_000
 const BASE_BACKOFF_MS = 150
 const MAX_BACKOFF_MS = 15_000
 
-export interface FollowClusterDeps {
+export interface SyncClusterStateDeps {
   readonly scheduler: TaskPollScheduler
   /** Waking this timer starts the next poll immediately. */
   readonly pulse: WakeableTimer
@@ -50,9 +50,9 @@ export interface FollowClusterDeps {
  * Returns when the signal aborts, or when a partial snapshot is no longer enough.
  * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
-export async function followCluster(
+export async function syncClusterState(
   engine: Engine,
-  deps: FollowClusterDeps,
+  deps: SyncClusterStateDeps,
   outer: AbortSignal,
 ): Promise<void> {
   const inner = new AbortController()
@@ -75,7 +75,11 @@ export async function followCluster(
   }
 }
 
-async function pollLoop(poller: ClusterPoller, deps: FollowClusterDeps, signal: AbortSignal): Promise<void> {
+async function pollLoop(
+  poller: ClusterPoller,
+  deps: SyncClusterStateDeps,
+  signal: AbortSignal,
+): Promise<void> {
   const isSufficient = (): boolean => deps.current().state.partial !== true || !deps.needsAll()
   while (!signal.aborted && isSufficient()) {
     const startedAt = Date.now()
@@ -120,7 +124,7 @@ interface EventSink {
 async function listen(
   engine: Engine,
   sink: EventSink,
-  deps: FollowClusterDeps,
+  deps: SyncClusterStateDeps,
   signal: AbortSignal,
 ): Promise<void> {
   let last: string | undefined
@@ -145,14 +149,14 @@ async function listen(
   }
 }
 
-function catchUp(sink: EventSink, deps: FollowClusterDeps, last: string | undefined): void {
+function catchUp(sink: EventSink, deps: SyncClusterStateDeps, last: string | undefined): void {
   if (last === undefined) deps.onEventsMissed()
   if (sink.poller === null) sink.hasEarlyEvents = true
   sink.poller?.request({ services: true, nodes: true, rest: true })
   deps.pulse.wake()
 }
 
-function handleEvent(event: ScopedEvent, sink: EventSink, deps: FollowClusterDeps): void {
+function handleEvent(event: ScopedEvent, sink: EventSink, deps: SyncClusterStateDeps): void {
   if (event.scope === 'swarm') deps.onEvent(withoutScope(event))
   // Containers connect and disconnect constantly, and that does not change the network.
   if (event.type === 'network' && (event.action === 'connect' || event.action === 'disconnect')) return
@@ -160,7 +164,7 @@ function handleEvent(event: ScopedEvent, sink: EventSink, deps: FollowClusterDep
   else schedulePoll(event, sink.poller, deps)
 }
 
-function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: FollowClusterDeps): void {
+function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: SyncClusterStateDeps): void {
   const now = Date.now()
   switch (event.type) {
     case 'service':

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
-import { openLocalConnection } from './localLink.ts'
+import { openLocalConnection } from './localTransport.ts'
 
 let folder = ''
 let path = ''

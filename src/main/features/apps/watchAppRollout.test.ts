@@ -7,7 +7,7 @@ import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { runCanary } from './canary.ts'
-import { followVersion } from './followVersion.ts'
+import { watchAppRollout } from './watchAppRollout.ts'
 
 let fake: FakeEngine | undefined
 afterEach(async () => {
@@ -115,7 +115,7 @@ it('reports a failing health check during startup after the second failure', asy
   const host = fakeHost({ engine: server.engine, run: () => ({ stdout: listening }) })
   const controller = new AbortController()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
-  const updates = followVersion(
+  const updates = watchAppRollout(
     {
       service: { id: 'next', name: 'shop' },
       image: version.image,

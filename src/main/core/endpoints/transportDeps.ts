@@ -1,7 +1,7 @@
 /** Dependencies for opening connections. `env` is the process environment, used for SSH_AUTH_SOCK and others. */
 import type { AppDeps, Log } from '../deps.ts'
 
-export interface LinkDeps {
+export interface TransportDeps {
   readonly homeDir: string
   readonly env: Readonly<Record<string, string | undefined>>
   readonly platform: NodeJS.Platform
